@@ -210,7 +210,48 @@ test("a value that changes while it is read is never written in a form that the 
       const get = (): unknown => (++reads <= fittingReads ? 1 : "text");
       return Object.defineProperty(holder, key, { get, enumerable: true });
     };
-    for (const value of [changing({}, "a"), { list: changing([0], "0") }])
-      assert.doesNotMatch(Buffer.from(schema.encode(value)).toString(), /text/);
+    for (const value of [changing({}, "a"), { list: changing([0], "0") }]) {
+      const written = await Promise.try(() => schema.encode(value)).then(
+        String,
+        ({ code }) => code,
+      );
+      assert.match(written, /^(SCHEMA_MISMATCH|\{"a":1\}|\{"list":\[1\]\})$/);
+    }
+  }
+});
+
+test("a getter that the schema names is refused at any depth, and another getter is left out", async () => {
+  class User {
+    readonly id = 1;
+    readonly #name = "Ada";
+    get name(): string {
+      return this.#name;
+    }
+  }
+  const user = new User();
+  const named = { properties: { name: text } };
+  const rows = [
+    [named, user, "name"],
+    [{ anyOf: [text, { $ref: "#/$defs/user" }], $defs: { user: named } }, user, "name"],
+    [{ properties: { all: { items: named } } }, { all: new Set([user]) }, "all"],
+    [{ additionalProperties: named }, new Map([["first", user]]), "first"],
+    [{ patternProperties: { "^f": named } }, { toJSON: () => ({ first: user }) }, "first"],
+  ] as const;
+  for (const [schema, value, start] of rows) {
+    const parsed = await parseSchema("JSON", JSON.stringify(schema));
+    assert.throws(() => parsed.encode(value), new RegExp(`: ${start}.*no own property`));
+  }
+  const outer = await parseSchema("JSON", JSON.stringify(named));
+  assert.equal(String(outer.encode({ user })), '{"user":{"id":1}}');
+});
+
+test("multipleOf is judged by the decimal digits that are written", async () => {
+  const cents = await parseSchema("JSON", '{"multipleOf":0.01}');
+  for (const whole of [0, 19, -7, 123_456_789_012]) {
+    for (let part = 0; part < 100; part++) {
+      const price = `${whole}.${String(part).padStart(2, "0")}`;
+      assert.equal(cents.decode(cents.encode(Number(price))), Number(price));
+      assert.throws(() => cents.encode(Number(`${price}1`)), /must be multiple of 0\.01/);
+    }
   }
 });

@@ -1,4 +1,4 @@
-import type { ValidateFunction } from "ajv";
+import type { KeywordDefinition, ValidateFunction } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { messageOf } from "../../core/errors.ts";
 import type { JsonObject } from "../json-text.ts";
@@ -19,6 +19,34 @@ const regExp = Object.assign(
   },
   { code: "schemaPattern" },
 );
+
+/** The library divides floating-point numbers, for which 19.99 is no multiple of 0.01. */
+const MULTIPLE_OF: KeywordDefinition = {
+  keyword: "multipleOf",
+  type: "number",
+  errors: false,
+  error: { message: ({ schema }) => `must be multiple of ${schema}` },
+  validate(factor: number, value: number): boolean {
+    if (Number.isInteger(factor) || !Number.isFinite(value)) return value % factor === 0;
+    const [one, other] = [decimalOf(value), decimalOf(factor)];
+    const least = Math.min(one.exponent, other.exponent);
+    const scaled = ({ digits, exponent }: Decimal): bigint =>
+      digits * 10n ** BigInt(exponent - least);
+    return scaled(one) % scaled(other) === 0n;
+  },
+};
+
+interface Decimal {
+  readonly digits: bigint;
+  readonly exponent: number;
+}
+
+/** A number as JSON writes it. */
+function decimalOf(value: number): Decimal {
+  const [mantissa = "", exponent] = value.toExponential().split("e");
+  const [whole, fraction = ""] = mantissa.split(".");
+  return { digits: BigInt(whole + fraction), exponent: Number(exponent) - fraction.length };
+}
 
 /**
  * Compiles the check of values. The library gets the parsed schema written out again, so that it meets one draft, no
@@ -54,7 +82,10 @@ export function compileValidator(
       allErrors: nodes.some(({ properties }) => (properties?.size ?? 0) > NESTED_PROPERTIES_MAX),
       formats: STRING_FORMATS,
       code: { regExp },
-    }).compile(schema);
+    })
+      .removeKeyword("multipleOf")
+      .addKeyword(MULTIPLE_OF)
+      .compile(schema);
   } catch (thrown) {
     throw invalidJson(messageOf(thrown));
   }
