@@ -36,6 +36,8 @@ export class LogMaintenance implements BackgroundWork {
   readonly #parts: MaintainedParts;
   /** Logs whose retention runs outside of the periodic check, and whether it has to run once more. */
   readonly #retentionDue = new Map<Log, boolean>();
+  /** The end offsets at the last periodic check of retention. */
+  readonly #checkedEnds = new WeakMap<Log, number>();
   readonly #tasks: PeriodicTask[] = [];
   #isClosing = false;
 
@@ -99,6 +101,9 @@ export class LogMaintenance implements BackgroundWork {
       log.retention.unlistOldSegments(this.#environment.clock.nowMs(), UNLISTED_SEGMENTS_MAX),
     );
     await this.#forEachLog(async (log) => {
+      const isQuiet = this.#checkedEnds.get(log) === log.logEndOffset;
+      if (isQuiet) log.freeUnusedBlocks();
+      this.#checkedEnds.set(log, log.logEndOffset);
       count += await this.#applyRetention(log);
       if (!this.#isClosing) log.retention.rollIfExpired(this.#environment.clock.nowMs());
     });

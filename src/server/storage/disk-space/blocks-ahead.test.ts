@@ -60,6 +60,11 @@ const ENDS: Record<string, (scene: Scene, t: TestContext) => unknown> = {
     await manager.close({ clean: false });
     await openManager(t, folder).loadLogs(() => logConfig());
   },
+  "two checks of retention without a record": async ({ manager, hasBlocksAhead }) => {
+    await manager.deleteOldSegments();
+    assert.equal(hasBlocksAhead(), true);
+    await manager.deleteOldSegments();
+  },
   "a full disk": async ({ log }) => {
     log.directory.survives(new DiskError("full", "write", "another file"));
     await promisesSettled();
