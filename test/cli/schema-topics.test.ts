@@ -140,10 +140,13 @@ test("patterns take internal topics only if asked, and changes say what they des
       "__consumer_offsets",
     ),
   );
+  for (const line of ["topic empty _schemas", "record delete _schemas --before latest"]) {
+    const { code, stderr } = await run(line);
+    assert.equal(code, 1, line);
+    assert.match(stderr, /cannot be deleted.*_schemas holds all schemas/s, line);
+  }
   for (const line of [
     "topic delete _schemas",
-    "topic empty _schemas",
-    "record delete _schemas --before latest",
     "topic alter _schemas -p 2",
     "topic alter _schemas -c cleanup.policy=delete",
     "config set topic _schemas cleanup.policy=delete",

@@ -124,7 +124,8 @@ test("the commands print the same lag", async () => {
 });
 
 test("previews say that they count offsets", async () => {
-  const { run } = commandsOf({ cluster });
+  const { run, ok } = commandsOf({ cluster });
+  await ok("config set topic compacted cleanup.policy=compact,delete retention.ms=-1 --yes");
   for (const command of [
     "topic delete compacted",
     "topic empty compacted",

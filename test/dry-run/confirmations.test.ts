@@ -15,7 +15,10 @@ type Route = readonly [route: string, body?: object];
 interface Row {
   readonly name: string;
   readonly frontEnds: readonly (string | Route)[];
+  readonly before?: Step;
   readonly meanwhile: Step;
+  /** What the result says. */
+  readonly says?: RegExp;
   /** How the state differs from that after `meanwhile`, or the reason for the refusal. */
   readonly then: Partial<State> | RegExp;
 }
@@ -37,6 +40,12 @@ const GONE = {
 };
 
 const write: Step = (features) => features.write(jobs(7));
+const writeOld: Step = async ({ kafka }) => {
+  await using producer = kafka.producer();
+  await producer.send("orders", { value: "old", timestamp: 1000 });
+};
+const clear: Step = ({ kafka }) =>
+  kafka.admin.deleteRecords([{ topic: "orders", partition: 0, before: 10 }]);
 const commit =
   (offset: number, group = "billing", topic = "orders"): Step =>
   ({ kafka }) =>
@@ -120,7 +129,36 @@ const ROWS: readonly Row[] = [
     then: /offset 0 was deleted/,
   },
   { name: "later records are kept", frontEnds: EMPTY, meanwhile: write, then: { first: 10 } },
-  { name: "new records do not keep a topic", frontEnds: DELETE, meanwhile: write, then: GONE },
+  {
+    name: "new records do not keep a topic, and the result counts them",
+    frontEnds: DELETE,
+    meanwhile: write,
+    then: GONE,
+    says: /"field":"records","before":"17"|^\{.*loses up to 17 records/,
+  },
+  {
+    name: "a topic that was shown as empty keeps its first records",
+    frontEnds: DELETE,
+    before: clear,
+    meanwhile: write,
+    then: /showed no loss of records/,
+  },
+  {
+    name: "a retention that was shown to lose nothing deletes no old record",
+    // Without a loss, the other commands ask no question.
+    frontEnds: SHORTEN.slice(2),
+    before: clear,
+    meanwhile: writeOld,
+    then: /out of date/,
+  },
+  {
+    name: "the result of a shorter retention counts new records",
+    frontEnds: SHORTEN,
+    before: (features) => clear(features).then(() => writeOld(features)),
+    meanwhile: writeOld,
+    then: { retention: "3600000" },
+    says: /loses up to 2 records/,
+  },
   {
     name: "a new reader keeps a topic",
     frontEnds: DELETE,
@@ -129,7 +167,13 @@ const ROWS: readonly Row[] = [
   },
   {
     name: "another topic of the same name stays",
-    frontEnds: [...DELETE, ...EMPTY],
+    frontEnds: [
+      ...DELETE,
+      ...EMPTY,
+      ...SHORTEN,
+      ...TO_END,
+      ["POST /api/topics/orders/partitions", { count: 2 }],
+    ],
     meanwhile: prepare,
     then: /\bid\b/,
   },
@@ -183,10 +227,11 @@ test("a confirmation makes the change that was shown once, or refuses it", async
   project.write({
     "kafka.yaml": { topics: { orders: { config: { "retention.ms": 3_600_000 } } } },
   });
-  for (const { name, frontEnds, meanwhile, then } of ROWS) {
+  for (const { name, frontEnds, before, meanwhile, then, says = /^/ } of ROWS) {
     await t.test(name, async () => {
       for (const way of frontEnds) {
         await prepare(features);
+        await before?.(features);
         let expected: State | undefined;
         const interfere = async (): Promise<void> => {
           await meanwhile(features);
@@ -195,22 +240,44 @@ test("a confirmation makes the change that was shown once, or refuses it", async
         let refusal: string;
         if (typeof way === "string") {
           const line = way.replace("@/kafka.yaml", project.file);
-          const { code, stderr } = await commandsOf(features, { beforeAnswer: interfere }).run(
-            line,
-            "y\n",
-          );
+          const { code, stdout, stderr } = await commandsOf(features, {
+            beforeAnswer: interfere,
+          }).run(line, "y\n");
+          assert.match(stderr + stdout, says);
           refusal = code === 0 ? "" : stderr.slice(stderr.indexOf("MLD"));
         } else {
           const confirm = await preview(api, way);
           await interfere();
           const lost = await confirm();
           assert.deepEqual(await confirm(), lost);
+          assert.match(JSON.stringify(lost.value), says);
           refusal = lost.status === 200 ? "" : lost.value.message;
         }
         assert.deepEqual({ way, ...(await stateOf(features)) }, { way, ...expected });
         assert.match(refusal, then instanceof RegExp ? then : /^$/, JSON.stringify(way));
       }
     });
+  }
+});
+
+test("a deletion of records that is refused claims no loss", async () => {
+  await using project = await Project.start();
+  const { features, moldau } = project;
+  const api = await features.console();
+  await prepare(features);
+  const confirm = await preview(api, EMPTY[4]);
+  features.cluster.broker.faults.answer("DeleteRecords", "TOPIC_AUTHORIZATION_FAILED");
+  const failure = JSON.stringify((await confirm()).value);
+  assert.match(failure, /TOPIC_AUTHORIZATION_FAILED/);
+  assert.doesNotMatch(failure, /loses/);
+  await configure("cleanup.policy", "compact")(features);
+  for (const way of EMPTY) {
+    const answer =
+      typeof way === "string"
+        ? await moldau.run(`${way} --dry-run`)
+        : await api.ask("POST", way[0].slice("POST ".length), { ...way[1], dryRun: true });
+    assert.match(JSON.stringify(answer), /cannot be deleted.*cleanup.policy=compact,delete/);
+    assert.doesNotMatch(JSON.stringify(answer), /loses|"status":5/);
   }
 });
 

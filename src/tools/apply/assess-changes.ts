@@ -2,7 +2,7 @@ import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { type Change, type Plan, ownSubject } from "../changes/plan.ts";
 import type { AclBinding } from "../../libraries/client/admin/acls.ts";
 import { blockedWriteWarnings } from "../changes/risks/blocked-writes.ts";
-import { cleanupWarnings } from "../changes/settings/cleanup-loss.ts";
+import { assessCleanup } from "../changes/settings/cleanup-loss.ts";
 import { assessAcls } from "../changes/risks/acl-risks.ts";
 import {
   aclEditOf,
@@ -38,12 +38,14 @@ export async function assessChanges(
     losses.set(topic, [...topic.risks, ...imports.map(({ message }) => message)]);
   }
   const risky = topics.filter(({ risks }) => risks.length > 0);
+  const cleanup = await assessCleanup(cluster, new Map(risky.map((one) => [one.name, one.config])));
   return {
+    losingTopics: cleanup.losingTopics,
     changes: changes.map((planned) => itemOf(planned, losses.get(planned))),
     warnings: [
       ...topics.flatMap(({ warnings = [] }) => warnings),
       ...(await blockedWriteWarnings(cluster, minInsyncRaisesOf(declared))),
-      ...(await cleanupWarnings(cluster, new Map(risky.map(({ name, config }) => [name, config])))),
+      ...cleanup.warnings,
       ...(await assessAcls(cluster, edit, acls)),
     ],
     ...(needsConfirmation(edit) && { question: "Change it anyway?" }),

@@ -1,26 +1,43 @@
 /** **A confirmation makes the changes that were shown, or none.** */
 import { listNames } from "../../common/core/quantity-text.ts";
 import { MoldauError, messageOf } from "../../common/core/errors.ts";
-import { openChanges, warningsOf, type Change, type Plan, type Result } from "./plan.ts";
-
-type Shown = Pick<Plan, "changes" | "warnings">;
+import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
+import { lossesOf, openChanges, type Change, type Plan, type Result, type Shown } from "./plan.ts";
+import { readTopics } from "./risks/optional-reads.ts";
 
 /** Makes a plan that can be made again, for the check after a question. */
 export async function replannable<P extends Shown>(plan: () => Promise<P>): Promise<P> {
   return { ...(await plan()), replan: plan };
 }
 
-/** Throws if the plan that was shown cannot be applied any more, or would lose more. `now` is the plan of the same request. */
+/** Ties a plan to its topics, so that it does not apply to new ones of the same names. */
+export async function withTopicIds<P extends Shown>(cluster: Cluster, plan: P): Promise<P> {
+  const topics = await readTopics(cluster, openChanges(plan).flatMap(topicOf));
+  return { ...plan, topicIds: new Map(topics.map(({ name, topicId }) => [name, topicId])) };
+}
+
+function topicOf({ kind, name, topic }: Change & { readonly topic?: unknown }): string[] {
+  if (kind === "topic" || kind === "topic config") return [name];
+  return typeof topic === "string" ? [topic] : [];
+}
+
+/** Throws if the plan that was shown cannot be applied any more, or has a new loss. `now` is the plan of the same request. */
 export function refuseOutdated(shown: Shown, now: Shown): void {
   const present = new Map(now.changes.map((change) => [keyOf(change), change]));
-  const known = new Set(warningsOf(shown).map(withoutCounts));
+  const known = new Set(lossesOf(shown).map(withoutCounts));
   for (const change of openChanges(shown)) {
     const reason = conflictOf(change, present.get(keyOf(change)), known);
     if (reason !== undefined) throw outdated(change, reason);
   }
+  for (const [name, id] of shown.topicIds ?? [])
+    if ((now.topicIds?.get(name) ?? id) !== id)
+      throw outdated({ kind: "topic", name }, "it was created again, and has another id.");
+  const [name] = new Set(now.losingTopics).difference(new Set(shown.losingTopics));
+  if (name !== undefined)
+    throw outdated({ kind: "topic", name }, "it showed no loss of records, and now there is one.");
 }
 
-export function outdated(change: Change, reason: string): MoldauError {
+export function outdated(change: Pick<Change, "kind" | "name">, reason: string): MoldauError {
   return new MoldauError(
     `Nothing was changed, because the plan for the ${keyOf(change)} is out of date: ${reason}`,
     { code: "PLAN_OUTDATED", remedy: "Check the new plan, and confirm again." },
@@ -47,7 +64,7 @@ function basisOf({ basis, differences }: Change): NonNullable<Change["basis"]> {
 }
 
 /** The action is left out, because it can depend on the state, as `create` and `alter` do. */
-function keyOf({ kind, name }: Change): string {
+export function keyOf({ kind, name }: Pick<Change, "kind" | "name">): string {
   return `${kind} ${name}`;
 }
 

@@ -71,10 +71,14 @@ export interface Plan<C extends Change = Change, Value = unknown> {
   readonly question?: string;
   /** The risks of all changes together. They need no confirmation. */
   readonly warnings?: readonly string[];
+  /** The topics that lose records now. A plan has this if it also destroys records that arrive later. */
+  readonly losingTopics?: readonly string[] | undefined;
+  /** The ids of the topics that the plan is about, by name. */
+  readonly topicIds?: ReadonlyMap<string, string | undefined>;
   /** Makes the changes that are not settled; resolves with their outcomes in the same order. */
   readonly apply: (changes: readonly C[]) => Promise<readonly Outcome<Value>[]>;
   /** Plans the same request again, so that a command can check its plan after the question. */
-  readonly replan?: () => Promise<Pick<Plan, "changes" | "warnings">>;
+  readonly replan?: (() => Promise<Shown>) | undefined;
   undo?(made: readonly C[]): Undo | undefined;
   /** The command that makes only the failed changes. A plan needs it if repeating its request would repeat the others. */
   rest?(failed: readonly C[]): string | undefined;
@@ -89,6 +93,8 @@ export interface Plan<C extends Change = Change, Value = unknown> {
   /** The message if there are no changes. */
   readonly empty?: string;
 }
+
+export type Shown = Pick<Plan, "changes" | "warnings" | "losingTopics" | "topicIds">;
 
 export interface PlanOptions {
   /** The time limit of each request that the change needs. */

@@ -76,7 +76,8 @@ test("a reset commits the offsets of its last preview once, and can be undone", 
   await press("Preview");
   await page.route(/plan=/, (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await press("Reset");
-  await dialog().getByText("The console's server does not answer.").waitFor();
+  await dialog().getByText("The change may have been made.").waitFor();
+  await dialog().getByText("It is safe to confirm again.").waitFor();
   await press("Reset");
   await dialog().waitFor({ state: "detached" });
   assert.equal(await committed(), 7);

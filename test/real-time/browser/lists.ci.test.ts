@@ -156,6 +156,13 @@ test("several topics are emptied and deleted after a preview", async () => {
   await button("Delete topics").click();
   await confirm.fill("3");
   await page.getByText("Checking what this changes").waitFor({ state: "detached" });
+  await using producer = cluster.kafka.producer();
+  await Promise.all(Array.from({ length: 77 }, () => producer.send("tmp-1", { value: "x" })));
+  await page.keyboard.press("Enter");
+  await page.getByText(/showed no loss of records/).waitFor();
+  await hurry(page.getByRole("dialog").getByRole("cell", { name: "77", exact: true }).waitFor());
+  assert.equal(await confirm.inputValue(), "");
+  await confirm.fill("3");
   await page.keyboard.press("Enter");
   await page.getByText("2 of 3 topics done, 1 refused").waitFor();
   await cell(/^refused/).waitFor();

@@ -28,6 +28,7 @@ export interface RecordLoss extends TopicRanges {
 
 export interface LossCounts {
   readonly warnings: string[];
+  readonly losingTopics: string[];
   /** Names the groups that stop at the new starts of the logs, if the topics remain. */
   readonly stopWarnings: string[];
   /** The records that a topic loses, or `undefined` if their number is unknown. */
@@ -51,18 +52,13 @@ export async function countLosses(
   const real = losses
     .filter((loss) => knownCount(loss) !== 0)
     .sort((a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic));
-  if (real.length === 0)
-    return { warnings: [], stopWarnings: [], recordsOf: () => 0, isUpperBound: false };
+  const none = { warnings: [], losingTopics: [], stopWarnings: [], isUpperBound: false };
+  if (real.length === 0) return { ...none, recordsOf: () => 0 };
+  const topics = real.map(({ topic }) => topic);
+  const readable = real.flatMap(({ cause, ranges }) => (cause === "damage" ? [] : ranges));
   const [readers, logOf] = await Promise.all([
-    knownReaders ??
-      findReaders(
-        cluster,
-        real.map(({ topic }) => topic),
-      ),
-    readLogs(
-      cluster,
-      real.flatMap(({ cause, ranges }) => (cause === "damage" ? [] : ranges)),
-    ),
+    knownReaders ?? findReaders(cluster, topics),
+    readLogs(cluster, readable),
   ]);
   const counted = real.map((loss) => ({
     ...loss,
@@ -79,6 +75,7 @@ export async function countLosses(
   const byTopic = new Map(counted.map((loss) => [loss.topic, loss]));
   return {
     warnings,
+    losingTopics: counted.flatMap((one) => (one.records > 0 || !one.isComplete ? one.topic : [])),
     stopWarnings: await describeStops(cluster, counted),
     recordsOf(topic) {
       const { isComplete = true, records = 0 } = byTopic.get(topic) ?? {};

@@ -4,10 +4,9 @@ import { durationText } from "../../../common/core/quantity-text.ts";
 import { listOffsets } from "../../../libraries/client/admin/offsets.ts";
 import { orUnknown, readRetentions } from "../../../libraries/client/admin/topic-retention.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { listTopicRanges } from "../records/offset-ranges.ts";
 import { nameList } from "./name-list.ts";
-import { BRIEFLY } from "./optional-reads.ts";
+import { BRIEFLY, readTopics } from "./optional-reads.ts";
 import type { SettingRisk } from "./setting-risks.ts";
 
 /** The risk of giving these topics this `retention.ms`. A shorter retention has a risk of its own. */
@@ -28,14 +27,8 @@ export async function keptImportRisks(
     limitMs,
   );
   const at = { timestamp: Math.max(0, Math.floor(cluster.platform.clock.nowMs() - ageMs)) };
-  const described = await orUnknown(
-    describeTopics(
-      cluster,
-      keeping.map(([name]) => name),
-      BRIEFLY,
-    ),
-  );
-  const logs = await listTopicRanges(cluster, described?.flatMap((one) => one.value ?? []) ?? []);
+  const topicNames = keeping.map(([name]) => name);
+  const logs = await listTopicRanges(cluster, await readTopics(cluster, topicNames));
   const ranges = [...logs.values()].flatMap((log) => log.ranges);
   const queries = ranges.map(({ topic, partition }) => ({ topic, partition, at }));
   const newer = await orUnknown(listOffsets(cluster, queries, BRIEFLY));

@@ -2,6 +2,7 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { ConfigEntry } from "../../../libraries/client/admin/config-values.ts";
 import { describeConfigs, type ConfigResource } from "../../../libraries/client/admin/configs.ts";
+import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
 
 export const BRIEFLY = { timeoutMs: 5000 } as const;
@@ -23,6 +24,13 @@ export async function readSettings(
       settings.push(new Map(outcomes?.[index]?.value?.map((entry) => [entry.name, entry])));
   }
   return settings;
+}
+
+/** The topics that can be described. */
+export async function readTopics(cluster: Cluster, names: readonly string[]) {
+  if (names.length === 0 || cluster.isOfControllers) return [];
+  const described = await orUnknown(describeTopics(cluster, [...new Set(names)], BRIEFLY));
+  return described?.flatMap(({ value }) => value ?? []) ?? [];
 }
 
 export function liveBrokers(cluster: Cluster): ConfigResource[] {

@@ -9,7 +9,7 @@ import { BRIEFLY, readSettings } from "../risks/optional-reads.ts";
 import { readTopicDefaults } from "../risks/broker-defaults.ts";
 import { valuesOfTopic, valueRisk, type ValueOf } from "../risks/setting-risks.ts";
 import { listTopicRanges, knownCount, type TopicRanges } from "../records/offset-ranges.ts";
-import { countLosses, type RecordLoss } from "../records/record-loss.ts";
+import { countLosses, type LossCounts, type RecordLoss } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
 
 const POLICY = "cleanup.policy";
@@ -35,30 +35,24 @@ interface Cleanup {
 type CleanedLog = TopicRanges & Cleanup;
 
 /** Also adds the topics without records to `empty`. */
-export async function cleanupWarnings(
+export async function assessCleanup(
   cluster: Cluster,
   valuesByTopic: ReadonlyMap<string, NewValues>,
   empty?: Set<string>,
-): Promise<string[]> {
+): Promise<Pick<LossCounts, "warnings" | "losingTopics">> {
   const changed = [...valuesByTopic].filter(([, values]) =>
     CLEANUP_SETTINGS.some((name) => values.has(name)),
   );
-  if (changed.length === 0) return [];
   const names = changed.map(([topic]) => topic);
-  if (cluster.isOfControllers)
-    return sentenceAbout(
-      names,
-      (list) =>
-        `The number of records that are deleted from ${list} is unknown, because a controller cannot count them.`,
-    );
+  const uncounted = (list: string): string =>
+    `The number of records that are deleted from ${list} is unknown, because a controller cannot count them.`;
+  if (names.length === 0 || cluster.isOfControllers)
+    return { warnings: sentenceAbout(names, uncounted), losingTopics: names };
   const needsDefaults = changed.some(([, values]) => [...values.values()].includes(null));
+  const resources = names.map((name) => ({ type: "topic", name }) as const);
   const [described, settings, defaults] = await Promise.all([
     orUnknown(describeTopics(cluster, names, BRIEFLY)),
-    readSettings(
-      cluster,
-      names.map((name) => ({ type: "topic", name })),
-      CLEANUP_SETTINGS,
-    ),
+    readSettings(cluster, resources, CLEANUP_SETTINGS),
     needsDefaults ? readTopicDefaults(cluster) : undefined,
   ]);
   const ranges = await listTopicRanges(
@@ -82,13 +76,12 @@ export async function cleanupWarnings(
   const compacted = logs
     .filter(({ compacts }) => compacts)
     .map((log): RecordLoss => ({ ...log, cause: "compaction" }));
-  return [
-    ...sentenceAbout(
-      deleted.flatMap((loss) => (knownCount(loss) === 0 ? loss.topic : [])),
-      (list) => `No record of ${list} is beyond the new limits yet.`,
-    ),
-    ...(await countLosses(cluster, [...deleted, ...compacted])).warnings,
-  ];
+  const spared = sentenceAbout(
+    deleted.flatMap((loss) => (knownCount(loss) === 0 ? loss.topic : [])),
+    (list) => `No record of ${list} is beyond the new limits yet.`,
+  );
+  const { warnings, losingTopics } = await countLosses(cluster, [...deleted, ...compacted]);
+  return { warnings: [...spared, ...warnings], losingTopics };
 }
 
 function cleanupOf(

@@ -27,7 +27,7 @@ import { brokerDefaultRisks } from "../risks/broker-defaults.ts";
 import { topicRisks, newValue, valuesOfTopic, type SettingRisk } from "../risks/setting-risks.ts";
 import { raiseOf, type MinInsyncRaise, blockedWriteWarnings } from "../risks/blocked-writes.ts";
 import { keptImportRisks } from "../risks/kept-imports.ts";
-import { CLEANUP_SETTINGS, cleanupWarnings, type NewValues } from "./cleanup-loss.ts";
+import { CLEANUP_SETTINGS, assessCleanup, type NewValues } from "./cleanup-loss.ts";
 import { hideLogins } from "../../../common/core/settings/hide-logins.ts";
 import { requestOf, type Undo } from "../declared/declaration.ts";
 import { changeSettings } from "../declared/settings.ts";
@@ -52,11 +52,8 @@ export async function planSettings(
   options: PlanOptions = {},
 ): Promise<Plan<SettingChange>> {
   const bounds = options.skipsUnchanged === true ? { timeoutMs: options.timeoutMs } : BRIEFLY;
-  return planObservedSettings(
-    cluster,
-    await observeSettings(cluster, alterations, bounds),
-    options,
-  );
+  const observed = await observeSettings(cluster, alterations, bounds);
+  return planObservedSettings(cluster, observed, options);
 }
 
 export async function planObservedSettings(
@@ -75,12 +72,8 @@ export async function planObservedSettings(
     return outcomes;
   };
   const checked = validates ? await alter(alterations, true) : [];
-  const owners = await orUnknown(
-    topicOwners(
-      cluster,
-      alterations.filter(changesPolicy).map(({ resource }) => resource.name),
-    ),
-  );
+  const withNewPolicy = alterations.filter(changesPolicy).map(({ resource }) => resource.name);
+  const owners = await orUnknown(topicOwners(cluster, withNewPolicy));
   const effects: Effects = { cleanups: new Map(), raises: new Map() };
   const changes: SettingChange[] = [];
   for (const [index, alteration] of alterations.entries()) {
@@ -101,13 +94,11 @@ export async function planObservedSettings(
     else changes.push(type === "broker" ? await assessBroker(cluster, change, effects) : change);
   }
   const empty = new Set<string>();
-  const warnings = [
-    ...(await blockedWriteWarnings(cluster, effects.raises)),
-    ...(await cleanupWarnings(cluster, effects.cleanups, empty)),
-  ];
+  const { warnings, losingTopics } = await assessCleanup(cluster, effects.cleanups, empty);
   return {
     changes: changes.map((change) => withoutLossIfEmpty(change, empty)),
-    warnings,
+    warnings: [...(await blockedWriteWarnings(cluster, effects.raises)), ...warnings],
+    losingTopics,
     isRoutine: true,
     subjectsOf: ({ subjects }) => subjects,
     apply: (open) => alter(open, false),

@@ -42,6 +42,7 @@ export async function planCleanupResumption(
   return {
     changes: changes.filter(({ settled }) => topics !== "all" || settled?.result !== "unchanged"),
     warnings: plan.warnings ?? [],
+    losingTopics: plan.losingTopics,
     empty: "No topic has its cleanup suspended.",
     question: "Resume retention and compaction? They can remove restored records at once.",
     subjectsOf: ({ settings }) => settings?.subjects ?? [],

@@ -19,6 +19,7 @@ import {
 } from "../plan.ts";
 import { listTopicRanges, countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
 import { countLosses } from "../records/record-loss.ts";
+import { policyRefusals } from "./topic-change.ts";
 import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
@@ -48,6 +49,7 @@ export async function planRecordDeletion(
     topicOwners(cluster, names),
     listTopicRanges(cluster, topics),
   ]);
+  const refusals = await policyRefusals(cluster, names, owners);
   const bounds = new PartitionIndex([...logs.values()].flatMap(({ ranges }) => ranges));
   const ids = new Map(topics.map(({ name, topicId }) => [name, topicId]));
   const changes = deletions.map(({ topic, partition, before }): RecordDeletion => {
@@ -63,6 +65,7 @@ export async function planRecordDeletion(
       before,
       loss: lossOf(topic, owners.get(topic)),
       range: undefined,
+      ...failedBy(refusals.get(topic)),
     } as const;
     const log = bounds.get(topic, partition);
     if (log === undefined) return change;

@@ -46,11 +46,8 @@ export async function planTopicAlteration(
   options: PlanOptions = {},
 ): Promise<Plan<TopicAlteration>> {
   const { validates = false, skipsUnchanged = false, timeoutMs } = options;
-  const described = await describeTopics(
-    cluster,
-    wanted.map(({ name }) => name),
-    { timeoutMs },
-  );
+  const names = wanted.map(({ name }) => name);
+  const described = await describeTopics(cluster, names, { timeoutMs });
   const found = wanted.filter((_, index) => described[index]?.error === undefined);
   const growing = described.flatMap(({ value }, index) =>
     wanted[index]!.partitions === undefined ? [] : (value ?? []),
@@ -89,6 +86,7 @@ export async function planTopicAlteration(
   return {
     changes: changes.map((change) => ({ ...change, ...failedBy(refusals.get(change.name)) })),
     warnings: ofSettings.warnings ?? [],
+    losingTopics: ofSettings.losingTopics,
     isRoutine: true,
     subjectsOf: ({ settings }) => settings?.subjects ?? [],
     apply: (open) => alter(cluster, open, ofSettings, timeoutMs),

@@ -52,6 +52,7 @@ export async function planTopicDeletion(
       };
     }),
     warnings: [...lost.warnings, ...(await runningReaderWarnings(cluster, found, readers))],
+    losingTopics: lost.losingTopics,
     countsOffsets: lost.isUpperBound,
     question: `Delete ${countText(found.length, "topic")} with all records: ${found.join(", ")}?`,
     subjectsOf: ownSubject,

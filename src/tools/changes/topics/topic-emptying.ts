@@ -12,6 +12,7 @@ import {
   type PlanOptions,
   type Outcome,
   difference,
+  failedBy,
   UNCHANGED,
   ownSubject,
 } from "../plan.ts";
@@ -23,7 +24,7 @@ import {
 } from "../records/offset-ranges.ts";
 import { countLosses } from "../records/record-loss.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { type TopicChange, failedLookup } from "./topic-change.ts";
+import { type TopicChange, failedLookup, policyRefusals } from "./topic-change.ts";
 
 export interface Emptying extends TopicChange {
   readonly partitions: readonly number[];
@@ -54,7 +55,8 @@ export async function planTopicEmptying(
     topicOwners(cluster, names),
     listTopicRanges(cluster, topics),
   ]);
-  const losses = [...logs.values()];
+  const refusals = await policyRefusals(cluster, names, owners);
+  const losses = [...logs.values()].filter(({ topic }) => !refusals.has(topic));
   const lost = await countLosses(cluster, losses);
   const changes = described.map(({ name, value, error }): Emptying => {
     if (error !== undefined)
@@ -80,6 +82,7 @@ export async function planTopicEmptying(
         ...withoutLeader(true, "so their records cannot be counted"),
       ],
       partitions,
+      ...failedBy(refusals.get(name)),
       ...(knownCount(logs.get(name)) === 0 && skipsUnchanged && UNCHANGED),
     };
   });
@@ -91,7 +94,7 @@ export async function planTopicEmptying(
     changes,
     warnings: [...lost.warnings, ...lost.stopWarnings],
     countsOffsets: lost.isUpperBound,
-    question: `Delete ${records} of ${topics.map(({ name }) => name).join(", ")}?`,
+    question: `Delete ${records} of ${losses.map(({ topic }) => topic).join(", ")}?`,
     subjectsOf: ownSubject,
     apply: (open) => empty(cluster, open, timeoutMs),
   };

@@ -3,7 +3,7 @@ import { canAsk, confirm } from "../terminal/prompt.ts";
 import type { ChangeOptions } from "../command-line/common-options.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { printItems, readByPeople, type Listing } from "../output/listing.ts";
-import { printProblem, problemOf, usageProblem, type Problem } from "../terminal/problem.ts";
+import { printProblem, problemOf, usageProblem } from "../terminal/problem.ts";
 import { displayWidth } from "../output/table.ts";
 import { paintFor, write, type Paint, type Terminal } from "../terminal/terminal.ts";
 import { noteDryRun } from "../terminal/dry-run.ts";
@@ -23,10 +23,9 @@ import {
   type Difference,
 } from "../../changes/plan.ts";
 import { shape, field, nullable, optional, type ItemOf } from "../output/shape.ts";
-import { progressOf, refuseOutdated } from "../../changes/confirmation.ts";
+import { keyOf, progressOf, refuseOutdated } from "../../changes/confirmation.ts";
 
 const CHANGE_RESULTS = ["planned", "done", "unchanged", "failed"] as const;
-type ChangeResult = (typeof CHANGE_RESULTS)[number];
 
 /** The output of every command that changes something: one item per changed thing. */
 export const changeShape = shape("Change", "one change, done or planned", {
@@ -71,11 +70,16 @@ export async function carryOut<C extends Change>(
   options: ChangeOptions,
   plan: CommandPlan<C>,
 ): Promise<ExitCode> {
-  const early = await confirmPlan(terminal, options, plan);
+  const present = new Map<string, readonly Difference[]>();
+  const early = await confirmPlan(terminal, options, plan, present);
   if (early !== undefined) return early;
   if ((await plan.prepare?.()) === false) return ExitCode.failed;
   const open = openChanges(plan);
-  return reportOutcomes(terminal, options, plan, open.length === 0 ? [] : await plan.apply(open));
+  const outcomes = (open.length === 0 ? [] : await plan.apply(open)).map((outcome, index) => {
+    const differences = present.get(keyOf(open[index]!));
+    return { ...(differences && { differences }), ...outcome };
+  });
+  return reportOutcomes(terminal, options, plan, outcomes);
 }
 
 /** The `apply` of a plan that changes files of this machine. */
@@ -88,11 +92,12 @@ export function applyEach<C>(make: (change: C) => void) {
 
 type ShownPlan<C extends Change> = Omit<CommandPlan<C>, "apply" | "prepare">;
 
-/** Shows a plan and asks for confirmation if needed. Returns an exit code if the command ends here. */
+/** Shows a plan and asks for confirmation if needed. Returns an exit code if the command ends here. `present` gets the differences that were counted again. */
 export async function confirmPlan<C extends Change>(
   terminal: Terminal,
   options: ChangeOptions,
   plan: ShownPlan<C>,
+  present?: Map<string, readonly Difference[]>,
 ): Promise<ExitCode | undefined> {
   const open = openChanges(plan);
   const forPeople = readByPeople(terminal, options);
@@ -102,14 +107,12 @@ export async function confirmPlan<C extends Change>(
   for (const note of notes) await write(terminal.stderr, `${yellow("note:")} ${note}\n`);
   const question = plan.question ?? (lossesOf(plan).length > 0 ? "Change it anyway?" : undefined);
   if (options["dry-run"]) {
-    const items = plan.changes.map((change) => itemOf(change, "planned", {}));
-    await showItems(terminal, options, { items, empty: plan.empty }, (wide) =>
-      planText(terminal, plan, items, wide),
-    );
+    const items = plannedItems(plan);
+    await showItems(terminal, options, items, plan.empty, (wide) => planText(terminal, plan, wide));
     if (forPeople && open.length > 0 && plan.countsOffsets)
       await write(terminal.stderr, COUNTS_OFFSETS);
     if (forPeople && open.length > 0) await noteDryRun(terminal);
-    return conclude(terminal, options, plan.changes, []);
+    return conclude(terminal, options, resultsOf(plan));
   }
   if (open.length > 0 && question !== undefined && !options.yes) {
     if (!canAsk(terminal)) {
@@ -121,7 +124,12 @@ export async function confirmPlan<C extends Change>(
     await write(terminal.stderr, planText(terminal, plan));
     if (plan.countsOffsets) await write(terminal.stderr, COUNTS_OFFSETS);
     if (!(await confirm(terminal, question))) return ExitCode.failed;
-    if (plan.replan !== undefined) refuseOutdated(plan, await plan.replan());
+    const now = await plan.replan?.();
+    if (now !== undefined) refuseOutdated(plan, now);
+    if (now?.losingTopics === undefined) return undefined;
+    const recounted = new Set(warningsOf(now)).difference(new Set(warningsOf(plan)));
+    await printWarnings(terminal, [...recounted]);
+    for (const change of now.changes) present?.set(keyOf(change), change.differences);
   } else if (plan.isShownFirst === true && forPeople) {
     await write(terminal.stderr, planText(terminal, plan));
   }
@@ -135,20 +143,15 @@ export async function reportOutcomes<C extends Change>(
   plan: ShownPlan<C>,
   outcomes: readonly Outcome[],
 ): Promise<ExitCode> {
-  const open = openChanges(plan);
-  const outcomeOf = new Map(open.map((change, index) => [change, outcomes[index]]));
-  const items = plan.changes.map((change) => {
-    const outcome = outcomeOf.get(change) ?? {};
-    const done = outcome.unchanged === true ? "unchanged" : "done";
-    return itemOf(change, outcome.error === undefined ? done : "failed", outcome);
-  });
+  const results = resultsOf(plan, outcomes);
+  const items = results.map((result) => itemOf(result, "done"));
   const paint = paintFor(terminal, terminal.stdout);
-  await showItems(terminal, options, { items, empty: plan.empty }, () =>
+  await showItems(terminal, options, items, plan.empty, () =>
     items.map((item) => doneText(paint, item)).join(""),
   );
-  const exitCode = conclude(terminal, options, plan.changes, outcomes);
+  const exitCode = conclude(terminal, options, results);
   if (options.output !== "json" && options.output !== "ndjson")
-    await tellRest(terminal, plan, resultsOf(plan, outcomes));
+    await tellRest(terminal, plan, results);
   return exitCode;
 }
 
@@ -163,12 +166,15 @@ export async function tellRest<C extends Change>(
 }
 
 const COUNTS_OFFSETS = "These numbers count offsets, so there may be fewer records.\n";
-const NOTHING_TO_CHANGE = "There is nothing to change.";
 
-function itemOf(change: Change, result: ChangeResult, outcome: Outcome): ChangeItem {
+function plannedItems(plan: Pick<Plan, "changes">): ChangeItem[] {
+  return resultsOf(plan).map((result) => itemOf(result, "planned"));
+}
+
+function itemOf({ change, error, ...outcome }: Result, success: "planned" | "done"): ChangeItem {
   const { kind, name, action, settled } = change;
-  const { undoCommands = [] } = outcome;
-  const error = settled?.error ?? outcome.error;
+  const { undoCommands = [], unchanged } = outcome;
+  const result = error !== undefined ? "failed" : unchanged ? "unchanged" : success;
   const problem = error === undefined ? undefined : problemOf(error);
   return {
     kind,
@@ -199,16 +205,11 @@ function listingOf(items: readonly ChangeItem[], empty: string): Listing<ChangeI
   };
 }
 
-interface ShownItems {
-  readonly items: readonly ChangeItem[];
-  /** Printed if there are no items. */
-  readonly empty: string | undefined;
-}
-
 async function showItems(
   terminal: Terminal,
   options: ChangeOptions,
-  { items, empty = NOTHING_TO_CHANGE }: ShownItems,
+  items: readonly ChangeItem[],
+  empty: string | undefined = "There is nothing to change.",
   inWords: (wide: boolean) => string,
 ): Promise<void> {
   if (items.length === 0 && readByPeople(terminal, options)) {
@@ -218,14 +219,10 @@ async function showItems(
   }
 }
 
-function planText<C extends Change>(
-  terminal: Terminal,
-  plan: ShownPlan<C>,
-  items: readonly ChangeItem[] = plan.changes.map((change) => itemOf(change, "planned", {})),
-  wide = false,
-): string {
+function planText<C extends Change>(terminal: Terminal, plan: ShownPlan<C>, wide = false): string {
   if (plan.view !== undefined) return plan.view(wide);
   const paint = paintFor(terminal, terminal.stdout);
+  const items = plannedItems(plan);
   return items.map((item) => plannedText(paint, item)).join("");
 }
 
@@ -300,24 +297,14 @@ function doneText(paint: Paint, { kind, name, action, result, differences }: Cha
 }
 
 /** Prints the failures; returns the exit code. */
-function conclude(
-  terminal: Terminal,
-  options: ChangeOptions,
-  changes: readonly Change[],
-  outcomes: readonly Outcome[],
-): ExitCode {
-  const output = options.output;
+function conclude(terminal: Terminal, { output }: ChangeOptions, all: readonly Result[]): ExitCode {
   const asJson = output === "json" || output === "ndjson";
-  const errors = [
-    ...changes.map(({ settled }) => settled?.error),
-    ...outcomes.map(({ error }) => error),
-  ].filter((error) => error !== undefined);
-  const problems = errors.map((error): Problem => problemOf(error));
+  const problems = all.flatMap(({ error }) => (error === undefined ? [] : problemOf(error)));
   // A refusal of the whole request is the same for each change. Programs still get one line for each.
   const distinct = new Map(problems.map((one) => [`${one.code} ${one.message}`, one]));
   for (const problem of asJson ? problems : distinct.values())
     printProblem(terminal, problem, asJson);
   const [first] = problems;
   if (first === undefined) return ExitCode.ok;
-  return problems.length < changes.length ? ExitCode.partial : first.exitCode;
+  return problems.length < all.length ? ExitCode.partial : first.exitCode;
 }

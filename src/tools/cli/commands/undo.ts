@@ -15,6 +15,7 @@ import { canAsk, confirm } from "../terminal/prompt.ts";
 import { paintFor, write, type Terminal } from "../terminal/terminal.ts";
 import { carryOut, tellRest, type CommandPlan } from "./change-plan.ts";
 import { applyPlan, openChanges, type Plan, type Result, type Change } from "../../changes/plan.ts";
+import { withTopicIds } from "../../changes/confirmation.ts";
 import { Problem } from "../terminal/problem.ts";
 
 const CENTURY_MS = 100 * 365 * 86_400_000;
@@ -26,7 +27,7 @@ export async function carryOutWithUndo<C extends Change>(
   cluster: Cluster,
   plan: CommandPlan<C>,
 ): Promise<ExitCode> {
-  const { subjectsOf = () => [] } = plan;
+  const { subjectsOf = () => [], replan } = plan;
   const subjects = openChanges(plan).flatMap(subjectsOf);
   const isAsked = !options.yes && canAsk(terminal);
   const forPeople = plan.isRoutine !== true && (isAsked || readByPeople(terminal, options));
@@ -40,7 +41,8 @@ export async function carryOutWithUndo<C extends Change>(
     undoCommands(undo, some).map(({ command }) => command);
   try {
     return await carryOut(terminal, options, {
-      ...plan,
+      ...(isAsked ? await withTopicIds(cluster, plan) : plan),
+      replan: replan && (async () => withTopicIds(cluster, await replan())),
       async prepare() {
         const known = undo.obstacle;
         undo = await prepareUndo(cluster, subjects);
@@ -63,17 +65,11 @@ export async function carryOutWithUndo<C extends Change>(
         isInterrupted = true;
         const outcomes = await plan.apply(open);
         isInterrupted = false;
-        harmed = open
-          .filter((_, index) => outcomes[index]?.error === undefined || outcomes[index].isPartial)
-          .flatMap(subjectsOf);
-        return outcomes.map((outcome, index) =>
-          outcome.error === undefined || outcome.isPartial
-            ? {
-                ...outcome,
-                undoCommands: commandsFor(open.slice(index, index + 1).flatMap(subjectsOf)),
-              }
-            : outcome,
-        );
+        harmed = open.filter((_, index) => mayBeMade(outcomes[index] ?? {})).flatMap(subjectsOf);
+        return outcomes.map((outcome, index) => {
+          if (!mayBeMade(outcome)) return outcome;
+          return { ...outcome, undoCommands: commandsFor(subjectsOf(open[index]!)) };
+        });
       },
     });
   } finally {
@@ -101,13 +97,16 @@ export async function applyWithUndo<C extends Change, Value>(
   );
   try {
     const results = await applyPlan(plan);
-    const made = results.filter(({ error, isPartial }) => error === undefined || isPartial);
-    harmed = openChanges({ changes: made.map(({ change }) => change) });
+    harmed = openChanges({ changes: results.filter(mayBeMade).map(({ change }) => change) });
     await tellRest(terminal, plan, results);
     return results;
   } finally {
     await tellUndo(terminal, undo, harmed.flatMap(subjectsOf));
   }
+}
+
+function mayBeMade({ error, isPartial = false }: Omit<Result, "change">): boolean {
+  return error === undefined || isPartial;
 }
 
 /** Scripts are not told each time that their cluster has no backup. */

@@ -16,7 +16,12 @@ import { afterChanges } from "../audit/change-outcome.ts";
 import { warned } from "../shared/warned.ts";
 import { isDryRun } from "./dry-run.ts";
 import { prepareRouteUndo } from "./undo.ts";
-import { madeChanges, progressOf, refuseOutdated } from "../../changes/confirmation.ts";
+import {
+  madeChanges,
+  progressOf,
+  refuseOutdated,
+  withTopicIds,
+} from "../../changes/confirmation.ts";
 import {
   readInput,
   type Declaration,
@@ -75,29 +80,29 @@ export async function respond<C extends Change, Value>(
   planned: Plan<C, Value>,
   presentation: Presentation<C, Value> = {},
 ): Promise<Response> {
-  const own = { ...presentation, plan: planned };
-  const shown = confirmedPlan<typeof own>(context);
-  if (shown !== undefined) refuseOutdated(shown.plan, planned);
+  const shown = confirmedPlan<Presentation<C, Value> & { plan: typeof planned }>(context);
+  const now = shown || isDryRun(context) ? await withTopicIds(kafka.cluster, planned) : planned;
+  const own = { ...presentation, plan: now };
+  if (shown !== undefined) refuseOutdated(shown.plan, now);
   const { plan, body, reportsErrors, status, secrets } = own.secrets ? own : (shown ?? own);
   const { subjectsOf = () => [], undoObstacle } = plan;
   const refused = resultsOf(plan).find(({ error }) => error !== undefined);
   if (refused !== undefined && !reportsErrors) throw refused.error;
   const subjects = openChanges(plan).flatMap(subjectsOf);
   const advise = await prepareRouteUndo(context, kafka, subjects, undoObstacle);
-  const losses = lossesOf(plan);
-  const risks = {
-    ...warned([...warningsOf(plan), ...notesOf(plan)]),
-    ...(losses.length > 0 && { losses }),
-  };
   if (isDryRun(context)) {
     const fields = await body?.(resultsOf(plan), false);
     const planId = keepPlan(context, own, { changes: plan.changes.length, secrets });
-    return context.json({ ...fields, ...risks, ...advise(), applied: false, planId });
+    return context.json({ ...fields, ...risksOf(plan), ...advise(), applied: false, planId });
   }
   const results = await applyPlan(plan);
   const made = madeChanges(results);
   const advice = { ...advise(made.flatMap(subjectsOf)), undo: plan.undo?.(made) };
   const failed = results.find(({ error }) => error !== undefined);
+  const counted = now.losingTopics === undefined ? plan : now;
+  // The warnings of the whole plan also count the records of a change that has failed.
+  const hasFailed = results.some(({ change, error }) => error !== undefined && !change.settled);
+  const risks = risksOf(hasFailed ? { changes: made } : counted);
   if (failed === undefined || reportsErrors)
     return context.json({ ...(await body?.(results, true)), ...risks, ...advice }, status);
   const progress = progressOf(plan, results);
@@ -106,6 +111,12 @@ export async function respond<C extends Change, Value>(
   context.error = afterChanges(made.length, failed.error);
   const problem = problemOf(failed.error, ownLoginOf(kafka.cluster)?.user);
   return context.json({ ...problem.body, progress, ...advice }, problem.status);
+}
+
+function risksOf(plan: Pick<Plan, "changes" | "warnings">): object {
+  const losses = lossesOf(plan);
+  const risks = warned([...warningsOf(plan), ...notesOf(plan)]);
+  return losses.length > 0 ? { ...risks, losses } : risks;
 }
 
 /** A request without a plan, because it destroys no records or offsets. */

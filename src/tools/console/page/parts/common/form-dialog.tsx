@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { problemOf } from "../../state/api.ts";
 import { AsCode } from "../code/code.tsx";
 import type { ShownCode } from "../code/snippets.ts";
 import { Button } from "./button.tsx";
@@ -25,8 +26,8 @@ interface FormDialogProps {
   readonly apply?: Action;
   /** The form cannot be submitted before it shows this plan. */
   readonly plan?: ServerPlan;
-  /** The form cannot be submitted before the user has typed this name. */
-  readonly confirm?: { readonly noun: string; readonly name: string } | undefined;
+  /** The form cannot be submitted before the user has typed this name, or this number of things. */
+  readonly confirm?: { readonly noun: string; readonly name: string | number } | undefined;
   readonly canStop?: boolean;
   readonly buttons?: ComponentChildren;
   readonly code?: ShownCode | undefined;
@@ -39,8 +40,9 @@ interface FormDialogProps {
 export function FormDialog(props: FormDialogProps): JSX.Element {
   const { title, wide = false, submit, apply, plan, confirm, code } = props;
   const [typed, setTyped] = useState("");
-  const { isBusy, start, stop } = useAction();
-  const isBlocked = plan?.isLoading === true || (confirm !== undefined && typed !== confirm.name);
+  const { isBusy, start, stop } = useAction(() => setTyped(""));
+  const isBlocked =
+    plan?.isLoading === true || (confirm && typed.trim() !== String(confirm.name).trim());
   const next = apply === undefined || apply.disabled === true ? submit : apply;
   const buttonProps = (action: Action) => ({
     kind: action.kind ?? (action === next ? "primary" : ""),
@@ -60,7 +62,12 @@ export function FormDialog(props: FormDialogProps): JSX.Element {
         {plan && <PlanNotice plan={plan} />}
         {confirm && (
           <Field
-            label={`Type the name of the ${confirm.noun} to confirm`}
+            {...(typeof confirm.name === "number"
+              ? {
+                  label: `Type the number of ${confirm.noun}s to confirm: ${confirm.name}`,
+                  inputMode: "numeric",
+                }
+              : { label: `Type the name of the ${confirm.noun} to confirm` })}
             autofocus
             autocapitalize="none"
             autocomplete="off"
@@ -79,18 +86,17 @@ export function FormDialog(props: FormDialogProps): JSX.Element {
   );
 }
 
-function useAction(): {
-  isBusy: boolean;
-  start: (action: Action) => Promise<void>;
-  stop: () => void;
-} {
+function useAction(onOutdated: () => void) {
   const [isBusy, setBusy] = useState(false);
   const running = useRef<AbortController | undefined>(undefined);
   const start = async ({ run }: Action): Promise<void> => {
     if (running.current !== undefined) return;
     running.current = new AbortController();
     setBusy(true);
-    await run(running.current.signal).catch(showProblem);
+    await run(running.current.signal).catch((thrown: unknown) => {
+      if (problemOf(thrown).code === "PLAN_OUTDATED") onOutdated();
+      showProblem(thrown);
+    });
     running.current = undefined;
     setBusy(false);
   };

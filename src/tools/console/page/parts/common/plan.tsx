@@ -10,7 +10,7 @@ import {
 } from "../../../../changes/declared/declaration.ts";
 import type { Problem } from "../../../shared/api.ts";
 import type { Warned } from "../../../shared/warned.ts";
-import { call, problemOf } from "../../state/api.ts";
+import { ApiError, call, problemOf } from "../../state/api.ts";
 import { callWithUndo } from "../backup/undo.tsx";
 import { codeOf, type ShownCode } from "../code/snippets.ts";
 import { LossNotice } from "../topics/loss-notice.tsx";
@@ -117,8 +117,13 @@ export async function confirmPlan<Answer>(
   try {
     return await callWithUndo<Answer>(method, path + query, { ...body, dryRun: false });
   } catch (thrown) {
-    if (problemOf(thrown).code === "PLAN_OUTDATED") await replan();
-    throw thrown;
+    const { code } = problemOf(thrown);
+    if (code === "PLAN_OUTDATED") await replan();
+    // A response can also break off, or come from a proxy.
+    if (code !== (thrown instanceof ApiError ? "UNREACHABLE" : "UNEXPECTED")) throw thrown;
+    const message = "The console's server does not answer. The change may have been made.";
+    const remedy = query ? "It is safe to confirm again." : "Check that before you repeat it.";
+    throw new ApiError({ code: "UNREACHABLE", message, remedy }, 0);
   }
 }
 

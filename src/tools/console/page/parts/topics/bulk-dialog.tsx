@@ -2,7 +2,6 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import * as format from "../../state/format.ts";
 import { Button } from "../common/button.tsx";
-import { Field } from "../common/field.tsx";
 import { FormDialog } from "../common/form-dialog.tsx";
 import { Table } from "../common/table.tsx";
 import { UndoOutlook } from "../backup/undo.tsx";
@@ -28,17 +27,7 @@ export interface BulkItem {
   readonly obstacle?: string | undefined;
 }
 
-/** Shows what will be deleted, deletes it after a confirmation, and shows a result for each item. */
-export function BulkDialog({
-  title,
-  about,
-  verb,
-  noun,
-  action,
-  heads,
-  items: given,
-  onClose,
-}: {
+interface BulkProps {
   title: string;
   about: string;
   /** On the button. */
@@ -49,16 +38,28 @@ export function BulkDialog({
   items: readonly BulkItem[];
   /** Called with the names that are done. */
   onClose: (done: readonly string[]) => void;
-}): JSX.Element {
-  // The list changes while its items are deleted. The dialog keeps those that it showed first.
-  const [items] = useState(given);
-  const [typed, setTyped] = useState("");
+}
+
+/** Shows what will be deleted, deletes it after a confirmation, and shows a result for each item. */
+export function BulkDialog({
+  title,
+  about,
+  verb,
+  noun,
+  action,
+  heads,
+  items: given,
+  onClose,
+}: BulkProps): JSX.Element {
+  // The list changes while its items are deleted. The dialog keeps those that it showed first, with their newest numbers.
+  const [first] = useState(given);
+  const newest = new Map(given.map((item) => [item.name, item]));
+  const items = first.map((item) => newest.get(item.name) ?? item);
   const [results, setResults] = useState<readonly Result[]>([]);
   const [isBusy, setBusy] = useState(false);
   const names = items.map(({ name }) => name);
   const requests = requestsFor(action, names);
   const plan = usePlan<NonNullable<typeof changeMany.answer>>(requests);
-  const wanted = String(items.length);
   const done = results.filter(({ problem }) => problem === undefined).map(({ name }) => name);
   const run = async (signal: AbortSignal): Promise<void> => {
     setBusy(true);
@@ -77,12 +78,12 @@ export function BulkDialog({
   const leave = (): void => onClose(done);
   const hasBegun = isBusy || results.length > 0;
   const label = `${verb} ${format.plural(items.length, noun)}`;
-  const disabled = plan.isLoading || typed.trim() !== wanted;
   return (
     <FormDialog
       title={title}
       wide
-      submit={hasBegun ? undefined : { label, kind: "danger", run, disabled }}
+      submit={hasBegun ? undefined : { label, kind: "danger", run, disabled: plan.isLoading }}
+      confirm={hasBegun ? undefined : { noun, name: items.length }}
       canStop
       buttons={
         hasBegun && (
@@ -102,13 +103,6 @@ export function BulkDialog({
           <UndoOutlook />
           <PlanNotice plan={plan} />
           <Preview items={items} noun={noun} heads={heads} />
-          <Field
-            label={`Type the number of ${noun}s to confirm: ${wanted}`}
-            autofocus
-            inputMode="numeric"
-            value={typed}
-            onInput={setTyped}
-          />
         </>
       )}
     </FormDialog>
@@ -125,15 +119,7 @@ function requestsFor(action: BulkAction, names: readonly string[]): ChangeReques
   return requests;
 }
 
-function Preview({
-  items,
-  noun,
-  heads,
-}: {
-  items: readonly BulkItem[];
-  noun: string;
-  heads: readonly string[];
-}): JSX.Element {
+function Preview({ items, noun, heads }: Pick<BulkProps, "items" | "noun" | "heads">): JSX.Element {
   const sorted = [...items].sort(
     (a, b) => Number(b.obstacle !== undefined) - Number(a.obstacle !== undefined),
   );
