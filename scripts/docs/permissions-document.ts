@@ -1,6 +1,7 @@
 /** Fills the table of docs/security/permissions.md from the lists that the refusals print. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { letterPermissions } from "../../src/libraries/client/admin/dead-letters/letter-permissions.ts";
 import type { Permission } from "../../src/libraries/client/permissions.ts";
 import { memberPermissions } from "../../src/libraries/client/reading/member-permissions.ts";
 import { viewPermissions } from "../../src/libraries/live/reading.ts";
@@ -33,6 +34,10 @@ const COMPONENTS: Readonly<Record<string, readonly Permission[]>> = {
     deadLetters: ["DEAD"],
   }),
   "[live view](../develop/live.md)": viewPermissions("SOURCE"),
+  "`moldau group failures`": letterPermissions({ group: "GROUP", writes: false }, ["GROUP-dead"]),
+  "`moldau group rerun` and `discard`": letterPermissions({ group: "GROUP", writes: true }, [
+    "GROUP-dead",
+  ]),
 };
 
 export function permissionsDocument(): string {

@@ -330,8 +330,19 @@ test("a sum over a compacted topic has its current rows, unless a flag asks for 
     assert.equal(stdout, `${answer}\n`, line);
     assert.match(stderr, warning, line);
   }
-  const limited = await commandsOf(features, { user: "bob" }).run("count orders --sum value.n");
-  assert.match(limited.stderr, /all records of orders, whose settings you may not read/);
+  const bob = commandsOf(features, { user: "bob" });
+  const refused = await bob.run("count orders --sum value.n");
+  assert.deepEqual([refused.code, refused.stdout], [4, ""]);
+  assert.match(refused.stderr, /compacted.*--current or --all-records/s);
+  assert.equal(await bob.ok("count orders --sum value.n --current -o id"), "31\n");
+  assert.equal(await bob.ok("count orders --sum value.n --all-records -o id"), "66\n");
+  const api = await features.console("bob");
+  const path = "/api/topics/orders/count?sum=value.n";
+  const { status, value } = await api.ask<{ remedy: string }>("GET", path);
+  assert.equal(status, 403);
+  assert.match(value.remedy, /"current rows".*acl create bob describe-configs topic:orders$/);
+  await ok(/moldau (acl create .*)/.exec(refused.stderr)![1]!);
+  assert.equal(await bob.ok("count orders --sum value.n -o id"), "31\n");
 
   const consume = "consume orders --current -t %k@%o";
   assert.equal(await ok(consume), "c@2\na@4\n");

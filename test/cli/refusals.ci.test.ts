@@ -9,6 +9,8 @@ import { missingPermission } from "../../src/libraries/client/missing-permission
 import type { Problem } from "../../src/tools/console/shared/api.ts";
 import { ErrorCode } from "../../src/common/protocol/error-code.ts";
 import { Features, PASSWORD } from "../console/pairs/features.fixture.ts";
+import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
+import { Unprocessable } from "../../src/libraries/client/failures/handler-errors.ts";
 import { scratchFolder } from "./moldau.fixture.ts";
 import { commandsOf } from "./pairs/commands.fixture.ts";
 import { remedyForUser } from "../../src/tools/admin/names/acl-text.ts";
@@ -96,6 +98,87 @@ test("the printed remedies let a user without permissions run each command", asy
       return stderr;
     });
     assert.equal(grants, expected, line);
+  }
+});
+
+test("a command for an administrator has the address, and not the refused login", async (t) => {
+  const { features, admin } = await start(t);
+  const scratch = scratchFolder();
+  t.after(() => scratch.remove());
+  const file = join(scratch.path, "bob.properties");
+  const { bootstrap } = features.cluster;
+  writeFileSync(file, `bootstrap.servers=${bootstrap}\n`);
+  const bob = commandsOf(features, { user: "bob", env: { MOLDAU_BOOTSTRAP: "" } });
+  for (const line of ["count orders", "cluster health -o table"]) {
+    const run = () => bob.run(`${line} --command-config ${file}`);
+    const { stdout, stderr } = await run();
+    const [, flags, grant] = /moldau (.*) (acl create .*)/.exec(stdout + stderr) ?? [];
+    assert.equal(flags, `-b ${bootstrap}`, stdout + stderr);
+    await admin.ok(`${flags} ${grant} -y`);
+    assert.ok(
+      !Object.values(await run())
+        .join()
+        .includes(grant!),
+    );
+  }
+});
+
+for (const order of ["partition", "none"] as const) {
+  test(`one grant is enough for the dead letters of a worker with the order ${order}`, async (t) => {
+    const { features, follow, admin, bob } = await start(t);
+    const { kafka } = features;
+    for (const [group, deadLetter] of [
+      ["billing", "billing-dead"],
+      ["mail", "lost"],
+    ] as const) {
+      await admin.ok(`topic create ${group} -p 1`);
+      await admin.ok(`produce ${group} a`);
+      const worker = kafka.worker(group, { group, order, deadLetter, from: "earliest" }, () => {
+        throw new Unprocessable("declined");
+      });
+      t.after(() => worker.close());
+      await eventually(kafka.cluster.platform.clock, "a dead letter", async () => {
+        const list = await kafka.admin.deadLetters({ group }).catch(() => undefined);
+        return list?.causes[0];
+      });
+    }
+    const grantsFor = (line: string) =>
+      follow(async () => {
+        const { code, stdout, stderr } = await bob.run(line);
+        if (code !== 0) return stderr;
+        assert.match(stdout, /declined|"done"/, line);
+        return undefined;
+      });
+    const groups = "describe group:billing group:billing.moldau-reruns";
+    const all = `${groups} read,write,describe-configs topic:billing-dead write txn:moldau-dead-letters-billing`;
+    assert.equal(await grantsFor("group failures billing"), `${groups} read topic:billing-dead`);
+    await admin.ok("acl create bob describe group:billing");
+    assert.equal(await grantsFor("group rerun billing --all"), all);
+    await eventually(kafka.cluster.platform.clock, "the next letter", async () =>
+      (await kafka.admin.deadLetters({ group: "billing" })).causes.find(({ dead }) => dead > 0),
+    );
+    assert.equal(await grantsFor("group discard billing --all -y"), all);
+
+    await admin.ok("acl create bob describe group:mail group:mail.moldau-reruns topic:mail-dead");
+    assert.match((await bob.run("group failures mail")).stderr, /fix: name .* with --topic/);
+    assert.match(
+      await grantsFor("group rerun mail --all --topic lost"),
+      /^[^;]* topic:lost [^;]*$/,
+    );
+  });
+}
+
+test("the placeholder for a name that a refusal lacks cannot be granted", async (t) => {
+  const { admin } = await start(t);
+  for (const code of [
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    ErrorCode.GROUP_AUTHORIZATION_FAILED,
+    ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+  ]) {
+    const [, , grant = ""] = GRANT.exec(missingPermission(code, { api: "Produce" })!.remedy)!;
+    const outcome = await admin.run(`acl create bob ${grant.replaceAll("'", "")}`);
+    assert.equal(outcome.code, 2, grant);
+    assert.match(outcome.stderr, /<name>/);
   }
 });
 

@@ -62,6 +62,32 @@ async function preview(api: ConsoleClient, method: string, path: string, body: o
     });
 }
 
+test("an undo cannot take back what somebody else has done to an ACL since the preview", async () => {
+  await using project = await Project.start({ settings: WITH_AUTHORIZER });
+  const api = await project.features.console();
+  const { admin } = project.features.kafka;
+  const other = { ...DENIAL, operation: "write" } as const;
+  for (const [verb, meanwhile, afterUndo] of [
+    ["create", () => admin.createAcls([DENIAL]), [DENIAL]],
+    ["delete", () => admin.deleteAcls([DENIAL]), [other]],
+  ] as const) {
+    if (verb === "delete") await admin.createAcls([other]);
+    const body = { create: [], delete: [], [verb]: [DENIAL, other] };
+    const confirm = await preview(api, "POST", "api/acls", body);
+    await meanwhile();
+    assert.equal((await confirm()).value.code, "PLAN_OUTDATED", verb);
+    const {
+      method,
+      path,
+      body: undo,
+    } = (await (await preview(api, "POST", "api/acls", body))()).value.undo!.request;
+    await (
+      await preview(api, method, path.replace(/^\//, ""), undo)
+    )();
+    assert.deepEqual(await admin.describeAcls(), afterUndo);
+  }
+});
+
 test("an ACL that can never match is listed apart from a prefix, and deleted by its text", async () => {
   await using project = await Project.start({ settings: WITH_AUTHORIZER });
   const { moldau, features } = project;

@@ -123,8 +123,9 @@ export function missingPermission(
   if (type === "cluster") return { sentence: `${lacks} the cluster`, remedy: grant([type]) };
   const noun = type === "txn" ? "transactional id" : type;
   const name = type === "txn" ? request.transactionalId : request[type];
+  // `acl create` refuses this placeholder, so that nobody grants it by mistake.
   if (name === undefined || name === "")
-    return { sentence: `${lacks} a ${noun} that it uses`, remedy: grant(named(type, "NAME")) };
+    return { sentence: `${lacks} a ${noun} that it uses`, remedy: grant([`${type}:<name>`]) };
   return { sentence: `${lacks} the ${noun} ${name}`, remedy: grant(named(type, name)) };
 }
 

@@ -1,7 +1,10 @@
 /** Finds the current rows of a topic: the newest committed record of each key in each partition, unless that is a tombstone. */
 import { hash } from "node:crypto";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
+import { describeConfigs } from "../../libraries/client/admin/configs.ts";
+import { valueOf } from "../../libraries/client/admin/outcome.ts";
+import { AuthorizationError, kafkaError } from "../../libraries/client/errors.ts";
+import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
 import type { OffsetRange } from "../../libraries/client/consumer/read-ranges.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { messageOf, MoldauError } from "../../common/core/errors.ts";
@@ -13,6 +16,25 @@ import { selectionRefusal } from "./refusal.ts";
 const CACHE_KIB = 32 * 1024;
 /** A longer key is stored as 132 bits of its digest, much as in the log cleaner. That is text, and so equals no shorter key. */
 const DIGEST_LENGTH = 22;
+
+/** **No sum is made without the policy**, because that of a compacted topic could include replaced records. */
+export async function compactedAmong(
+  cluster: Cluster,
+  topics: readonly string[],
+  call: CallOptions,
+): Promise<string[]> {
+  const resources = [...new Set(topics)].map((name) => ({ type: "topic", name }) as const);
+  const found = await describeConfigs(cluster, resources, { ...call, names: ["cleanup.policy"] });
+  const error = found.find((one) => one.error !== undefined)?.error;
+  if (error instanceof AuthorizationError) {
+    const message = `a sum depends on whether the topic is compacted, and ${error.message}`;
+    const remedy = `Pass --current or --all-records, or type "current rows" or "with replaced records" into the console's search bar. ${error.remedy}`;
+    throw kafkaError(message, { code: error.code, context: error.context, remedy });
+  }
+  return resources.flatMap(({ name }, at) =>
+    valueOf(found[at]!).some(({ value }) => value?.includes("compact")) ? name : [],
+  );
+}
 
 /** The newest offset of each key. It gets the records in two passes: first {@link add}, and then {@link take}. */
 export class CurrentRows {

@@ -10,8 +10,7 @@ import { KafkaError } from "../../libraries/client/errors.ts";
 import { MIB } from "../../libraries/client/options/kinds.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { Turns } from "../../common/platform/turns.ts";
-import { describeTraits } from "../admin/counting/topic-traits.ts";
-import { CurrentRows } from "./current-rows.ts";
+import { compactedAmong, CurrentRows } from "./current-rows.ts";
 import {
   rangeNotes,
   resolveRanges,
@@ -50,8 +49,8 @@ export class SelectionScan {
   readonly #filter: RecordFilter;
   #selected: SelectedRanges = { ranges: [], unavailable: [], accepts: undefined };
   #isStopped = false;
-  /** Whether each topic is compacted, if that decides which records count. */
-  #policies: (readonly [topic: string, isCompacted: boolean | undefined])[] = [];
+  /** The topics that are read as current rows because of their policy. */
+  #compacted: readonly string[] = [];
   readonly #tables: CurrentRows[] = [];
 
   constructor(cluster: Cluster, selection: Selection, options: ScanOptions) {
@@ -100,11 +99,9 @@ export class SelectionScan {
     try {
       this.#selected = await resolveRanges(this.#cluster, this.#selection, this.#options);
       const { topics, rows } = this.#selection;
-      if (rows === "byPolicy") {
-        const traits = await describeTraits(this.#cluster, [...new Set(topics)], { signal });
-        this.#policies = [...traits].map(([topic, { isCompacted }]) => [topic, isCompacted]);
-      }
-      const tables = new Set(rows === "current" ? topics : this.#topicsWith(true));
+      if (rows === "byPolicy")
+        this.#compacted = await compactedAmong(this.#cluster, topics, { signal });
+      const tables = new Set(rows === "current" ? topics : this.#compacted);
       for (const [topic, own] of Map.groupBy(this.#selected.ranges, (range) => range.topic))
         yield* tables.has(topic) ? this.#readTable(topic, own) : this.#readTopic(topic, own);
     } catch (thrown) {
@@ -144,16 +141,9 @@ export class SelectionScan {
     }
   }
 
-  #topicsWith(isCompacted: boolean | undefined): string[] {
-    return this.#policies.filter(([, is]) => is === isCompacted).map(([topic]) => topic);
-  }
-
   *#policyNotes(): Generator<string> {
-    const [compacted, unknown] = [this.#topicsWith(true), this.#topicsWith(undefined)];
-    if (compacted.length > 0)
-      yield `The answer has the current rows of ${listNames(compacted)}, because a compacted topic keeps only the newest record of each key. To add up all records, pass --all-records, or type "with replaced records" into the console's search bar.`;
-    if (unknown.length > 0)
-      yield `The answer has all records of ${listNames(unknown)}, whose settings you may not read. If a topic is compacted, pass --current, or type "current rows" into the console's search bar.`;
+    if (this.#compacted.length > 0)
+      yield `The answer has the current rows of ${listNames(this.#compacted)}, because a compacted topic keeps only the newest record of each key. To add up all records, pass --all-records, or type "with replaced records" into the console's search bar.`;
   }
 
   async *#readTopic(

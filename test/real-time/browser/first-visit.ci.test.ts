@@ -70,7 +70,7 @@ async function checkNoneVisible(path: string, kind: string, user: string): Promi
   await open(`#/${path}`);
   await page.getByRole("heading", { level: 1, name: path || "Overview" }).waitFor();
   await page.getByRole("heading", { name: `No ${kind}s that you may see` }).waitFor();
-  await page.getByText(`moldau acl create ${user} read ${kind}:NAME`).waitFor();
+  await page.getByText(`moldau acl create ${user} read '${kind}:<name>'`).waitFor();
   assert.equal(await page.getByText(/No (topics|groups) yet/).count(), 0);
 }
 

@@ -41,7 +41,9 @@ export async function planAclChange(
     changes: [
       ...created.map((acl): AclChange => {
         const change = { ...common, name: aclName(acl), action: "create", acl } as const;
-        return existing.has(aclKey(acl)) ? { ...change, settled: { result: "unchanged" } } : change;
+        if (!existing.has(aclKey(acl))) return change;
+        // If somebody else creates it after a preview, the undo of that preview would delete it.
+        return { ...change, basis: { it: "there" }, settled: { result: "unchanged" } };
       }),
       ...deleted.map((acl): AclChange => ({
         ...common,

@@ -131,11 +131,12 @@ export async function clusterOptions(
     ? await (await import("./secure.ts")).securityOptions(terminal, options, properties)
     : {};
   rememberUser(terminal, loginIn(security)?.user);
-  rememberCluster(terminal.stderr, {
+  const chosen = {
     "--profile": options.profile,
     "--command-config": options["command-config"],
     "-b": options.bootstrap ?? options.override?.get("bootstrap.servers"),
-  });
+  };
+  rememberCluster(terminal.stderr, chosen, bootstrap.join());
   const logger = loggerFor(terminal, options);
   logger.debug("connecting", {
     bootstrap: `${bootstrap.join()} (from ${sources.get("bootstrap.servers")})`,

@@ -19,9 +19,10 @@ import { only } from "../outcome.ts";
 import { PartitionIndex } from "../requests/partition-index.ts";
 import { EntryWriter } from "./entry-writer.ts";
 import { withMessage, type DeadLetterMessage } from "./letter-messages.ts";
+import { withLetterAccess } from "./letter-permissions.ts";
 import { LetterScan, type OpenEntry } from "./letter-scan.ts";
 import { visibleBounds, wholeBounds, type PartitionBounds } from "./letter-topics.ts";
-import { queuedFrom, requestProgressOf, type RequestProgress } from "./request-progress.ts";
+import { queuedFrom, type RequestProgress } from "./request-progress.ts";
 import { ONE_TURN, rerunTurnsOf, type RerunTurn } from "./rerun-turns.ts";
 import { SupersededLetters } from "./superseded-letters.ts";
 
@@ -101,7 +102,18 @@ export async function actOnDeadLetters(
   check({ group, options }, text(), rerunOptions);
   checkChoice(options ?? {});
   const call = { timeoutMs: options.timeoutMs, signal: options.signal };
-  const progress = await requestProgressOf(cluster, { group, mustExist: true }, call);
+  const access = { group, topic: options.topic, writes: true };
+  return await withLetterAccess(cluster, access, call, (progress) =>
+    actOnGroup(cluster, { action, group, progress }, options),
+  );
+}
+
+async function actOnGroup(
+  cluster: Cluster,
+  { action, group, progress }: LetterAction & { readonly progress: RequestProgress },
+  options: RerunOptions,
+): Promise<RerunResult> {
+  const call = { timeoutMs: options.timeoutMs, signal: options.signal };
   const topics = chooseTopics(group, progress, options.topic);
   if (progress.isShareGroup) await checkNotCompacted(cluster, topics, call);
   const chosen = { action, group, done: action === "discard" ? progress.done : undefined };

@@ -8,6 +8,10 @@ import { TransactionalProducer } from "../../producer/transactional-producer.ts"
 /** The transaction of a killed process blocks the readers of the dead letter topic for this long. */
 const TRANSACTION_TIMEOUT_MS = 15_000;
 
+export function transactionalIdOf(group: string): string {
+  return `moldau-dead-letters-${group}`;
+}
+
 /** Writes the requests and markers of one group. All writers of a group have one transactional id, so only the newest can write. */
 export class EntryWriter {
   readonly #group: string;
@@ -15,7 +19,7 @@ export class EntryWriter {
 
   constructor(cluster: Cluster, group: string) {
     this.#group = group;
-    this.#producer = new TransactionalProducer(cluster, `moldau-dead-letters-${group}`, {
+    this.#producer = new TransactionalProducer(cluster, transactionalIdOf(group), {
       ...WRITE_LARGE_RECORDS,
       // A letter may fit into its topic only because it is compressed.
       compression: "gzip",

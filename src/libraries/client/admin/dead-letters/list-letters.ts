@@ -15,9 +15,10 @@ import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { Position } from "../../consumer/consumer-options.ts";
 import { check } from "../arguments.ts";
 import { shorten, withMessage, type DeadLetterMessage } from "./letter-messages.ts";
+import { withLetterAccess } from "./letter-permissions.ts";
 import { LetterScan } from "./letter-scan.ts";
 import { visibleBounds } from "./letter-topics.ts";
-import { queuedFrom, requestProgressOf } from "./request-progress.ts";
+import { queuedFrom, type RequestProgress } from "./request-progress.ts";
 
 /** Causes in one list. The letters of further causes are only counted. */
 const CAUSES_MAX = 1_000;
@@ -103,16 +104,24 @@ export async function listDeadLetters(
   options: DeadLettersOptions,
 ): Promise<DeadLetterList> {
   check({ options }, deadLettersOptions);
-  const { group, topic, onProgress, ...call } = options ?? {};
+  const { group, topic, timeoutMs, signal } = options ?? {};
   if (group === undefined && topic === undefined) {
     const remedy = 'Give { group: "billing" } or { topic: "billing-dead" }.';
     throw invalidArgument({ message: "dead letters need a group or a topic", remedy });
   }
+  if (group === undefined) return await readList(cluster, options);
   // The progress comes first: if a request is done, its new letter is then within the bounds.
-  const progress =
-    group === undefined
-      ? undefined
-      : await requestProgressOf(cluster, { group, mustExist: topic === undefined }, call);
+  const access = { group, topic, writes: false };
+  return await withLetterAccess(cluster, access, { timeoutMs, signal }, (progress) =>
+    readList(cluster, options, progress),
+  );
+}
+
+async function readList(
+  cluster: Cluster,
+  { group, topic, onProgress, ...call }: DeadLettersOptions,
+  progress?: RequestProgress,
+): Promise<DeadLetterList> {
   const { commits = [], done } = progress ?? {};
   const topics = topic === undefined ? (progress?.topics ?? []) : [topic];
   const { bounds, ...hidden } = await visibleBounds(cluster, topics, call);

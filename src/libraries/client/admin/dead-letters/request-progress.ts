@@ -4,6 +4,7 @@ import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { AuthorizationError } from "../../errors.ts";
 import { describeGroups } from "../describe-groups.ts";
 import type { GroupOffset } from "../group-offsets.ts";
+import { listGroups } from "../groups.ts";
 import { logBounds, type PartitionOffset } from "../log-positions.ts";
 import { only } from "../outcome.ts";
 import { PartitionIndex } from "../requests/partition-index.ts";
@@ -19,6 +20,8 @@ export interface RequestProgress {
   readonly topics: readonly string[];
   /** The group has run the requests below these offsets. `undefined` if the caller may not describe its rerun group. */
   readonly done: PartitionIndex<PartitionOffset> | undefined;
+  /** Set if a broker has said that it hides something of the group, so that `topics` may lack some. */
+  readonly refusal?: AuthorizationError | undefined;
 }
 
 /** With `mustExist` it throws `GROUP_ID_NOT_FOUND`, because a misspelt group must not look healthy. */
@@ -28,14 +31,27 @@ export async function requestProgressOf(
   call: CallOptions,
 ): Promise<RequestProgress> {
   const commits = await commitsOf(cluster, group, call);
+  let refusal: AuthorizationError | undefined;
   if (commits.length === 0) {
     const described = await describeGroups(cluster, [group], call);
-    const found = mustExist ? only(described) : described[0]?.value;
+    const { error, value } = described[0] ?? {};
+    if (error instanceof AuthorizationError && error.code === "TOPIC_AUTHORIZATION_FAILED")
+      refusal = error;
+    else if (mustExist) only(described);
+    // Brokers do not describe a group if the user may not describe its source topics, but they list it.
+    const found = refusal
+      ? (await listGroups(cluster, call)).find((one) => one.group === group)
+      : value;
     if (found?.type === "Share")
-      return { isShareGroup: true, commits, ...(await rerunProgressOf(cluster, group, call)) };
+      return {
+        isShareGroup: true,
+        commits,
+        refusal,
+        ...(await rerunProgressOf(cluster, group, call)),
+      };
   }
   const done = new PartitionIndex<PartitionOffset>(commits);
-  return { isShareGroup: false, commits, topics: deadLetterTopicsOf(commits), done };
+  return { isShareGroup: false, commits, topics: deadLetterTopicsOf(commits), done, refusal };
 }
 
 /** The offset from which the requests of a partition are queued. If that is unknown, none counts. */
@@ -47,13 +63,15 @@ async function rerunProgressOf(
   cluster: Cluster,
   group: string,
   call: CallOptions,
-): Promise<Pick<RequestProgress, "topics" | "done">> {
+): Promise<Pick<RequestProgress, "topics" | "done" | "refusal">> {
   const partitions = await rerunOffsetsOf(cluster, group, call);
-  if (partitions === undefined) return { topics: [], done: undefined };
+  if (partitions instanceof AuthorizationError)
+    return { topics: [], done: undefined, refusal: partitions };
   // Apache Kafka reports a start offset that lacks the last acknowledgements, but its lag counts them. So a lag of 0 means that
   // everything is done below an end that was read before it.
   const ends = new PartitionIndex(await logBounds(cluster, partitions, call));
-  const offsets = (await rerunOffsetsOf(cluster, group, call)) ?? [];
+  const again = await rerunOffsetsOf(cluster, group, call);
+  const offsets = again instanceof AuthorizationError ? [] : again;
   const done = offsets.map(({ topic, partition, startOffset, lag }) => {
     const end = lag === 0 ? ends.get(topic, partition)?.end : undefined;
     return { topic, partition, offset: Math.max(end ?? 0, startOffset ?? 0) };
@@ -66,9 +84,9 @@ async function rerunOffsetsOf(
   cluster: Cluster,
   group: string,
   call: CallOptions,
-): Promise<readonly ShareGroupOffset[] | undefined> {
+): Promise<readonly ShareGroupOffset[] | AuthorizationError> {
   const found = await listShareGroupOffsets(cluster, [rerunGroupOf(group)], call);
   const error = found[0]?.error;
   if (error?.code === "GROUP_ID_NOT_FOUND") return [];
-  return error instanceof AuthorizationError ? undefined : only(found);
+  return error instanceof AuthorizationError ? error : only(found);
 }

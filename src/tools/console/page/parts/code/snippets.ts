@@ -40,7 +40,7 @@ export function addressFlag(): string {
 
 /** Lets the commands in a text of the server reach this cluster. */
 export function withAddress(text: string): string {
-  return withClusterFlags(text, addressFlag());
+  return withClusterFlags(text, { own: addressFlag(), address: connectionFlags(bootstrap(), {}) });
 }
 
 /** The command and the program of a declared change. Wrong input has none. */

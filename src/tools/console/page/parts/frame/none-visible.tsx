@@ -19,7 +19,7 @@ export function NoneVisible({ kind }: { kind: "topic" | "group" }): JSX.Element 
         </p>
         <p>An administrator can give you the permission to read a {kind}:</p>
         <Code
-          text={`moldau acl create ${user === "" ? "USER" : shellWord(user)} read ${kind}:NAME`}
+          text={`moldau acl create ${user === "" ? "USER" : shellWord(user)} read '${kind}:<name>'`}
           label="command"
         />
       </div>
