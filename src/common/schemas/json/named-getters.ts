@@ -42,10 +42,10 @@ function schemasAt(root: JsonNode, path: readonly Step[]): JsonNode[] {
 
 function schemaOfMember(node: JsonNode, step: Step): JsonNode | undefined {
   if (typeof step === "number") return node.prefixItems?.[step] ?? node.items;
-  const patterns = node.patternProperties?.entries();
+  const patterns = [...(node.patternProperties ?? [])];
   return (
     node.properties?.get(step) ??
-    patterns?.find(([pattern]) => schemaPattern(pattern)?.test(step))?.[1] ??
+    patterns.find(([pattern]) => schemaPattern(pattern)?.test(step))?.[1] ??
     node.additionalProperties
   );
 }
