@@ -133,5 +133,6 @@ test("a topic gets the chosen policy, refuses an ambiguous retention, and undoes
   await press("Save");
   await page.getByRole("cell", { name: /^907200000/ }).waitFor();
   await undo();
-  await page.getByRole("cell", { name: /^604800000/ }).waitFor();
+  await page.getByRole("cell", { name: /^907200000/ }).waitFor({ state: "detached" });
+  assert.equal(await setting("events", "retention.ms"), "604800000");
 });

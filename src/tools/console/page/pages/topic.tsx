@@ -127,7 +127,8 @@ export function Topic({ name, tab }: { name: string; tab: string }): JSX.Element
           partitions={partitions}
           onClose={close}
           onDone={() => {
-            setQuery({ page: "" });
+            // The result may come after the user has left this topic.
+            if (route.value.path[1] === name) setQuery({ page: "" });
             setWritten(written + 1);
           }}
         />
