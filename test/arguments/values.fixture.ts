@@ -69,6 +69,7 @@ const VALUES: Readonly<Record<string, string>> = {
   "--to-file": "@/written",
   "--from-file": "@/offsets.csv",
   "--from-line": "3 2",
+  "--lines": "3 2",
   "--shift": "-1",
   "--shift-by": "-1",
   "--to-datetime": "2020-01-01T00:00:00.000",
@@ -232,7 +233,7 @@ const EXCUSED: Readonly<Record<string, string>> = {
   "It depends on the speed of the input":
     "kafka-console-producer --sync, kafka-console-producer --timeout",
   "Another limit or filter may come first": `--idle, --timeout-ms, --until --until-end, tail --count --until-end,
-    --header-line --from-line, --exclude-internal, --exclude-internal-topics, kafka-groups --protocol,
+    --header-line --from-line, --header-line --lines, --exclude-internal, --exclude-internal-topics, kafka-groups --protocol,
     kafka-groups --consumer, --broker-ids --brokers, hanging --older-than, --regex <topic...>, --regex <group...>`,
   "Another flag asks for the same": `--formatter-config --property, --reader-config --property,
     --reader-property --property, --reader-config --reader-property, --reader-property --reader-config,

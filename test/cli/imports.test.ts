@@ -51,13 +51,13 @@ test("an interrupted import reports what is written and how to continue", async 
   const first = await countIn(moldau, topic);
   assert.equal(byPerson.code, 5, byPerson.stderr);
   assert.match(byPerson.stderr, new RegExp(`stopped; ${first} records? (is|are) written\n`));
-  assert.match(byPerson.stderr, new RegExp(`--from-line ${first + 1}\n`));
+  assert.match(byPerson.stderr, new RegExp(`--lines ${first + 1}-\n`));
 
   const rest = [...args, "--from-line", String(first + 1)];
   const byBroker = await cutOff(moldau, topic, rest, () => faults.kill());
   assert.equal(byBroker.code, 5, byBroker.stderr);
   const [, written = "", next = ""] =
-    /; (\d+) records? (?:is|are) written, \d+ failed\n.*--from-line (\d+)\n/.exec(
+    /; (\d+) records? (?:is|are) written, \d+ failed\n.*without your --from-line, and with --lines (\d+)-\n/.exec(
       byBroker.stderr,
     ) ?? [];
   assert.equal(Number(next), first + Number(written) + 1, byBroker.stderr);
@@ -65,6 +65,52 @@ test("an interrupted import reports what is written and how to continue", async 
   await faults.start();
   // Records in flight when the broker died may be written without an acknowledgement.
   assert.ok((await countIn(moldau, topic)) >= first + Number(written));
+});
+
+test("after records are refused, the remedy writes exactly the others", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const values = [1, 3000, 1, 9000, 3000, 1].map((size, index) => `${index}`.repeat(size));
+  const file = (name: string, lines: readonly string[]): string => {
+    fs.writeFileSync(join(scratch.path, name), lines.join("\n"));
+    return join(scratch.path, name);
+  };
+  const json = values.map((value) => JSON.stringify({ value }));
+  const [ndjson, csv] = [file("json", json), file("csv", ["v", ...values])];
+  const halves = ["-l", file("a", values.slice(0, 3)), "-l", file("b", values.slice(3))];
+  for (const [command, flags, ranges, input] of [
+    ["produce", ["-l", file("lines", values)], "2,4-5"],
+    ["produce", [], "2,4-5", values.join("\n")],
+    ["produce", halves, "2,2:1-2"],
+    ["produce", ["-f", "ndjson", "-l", ndjson], "2,4-5"],
+    ["produce", ["-f", "csv", "-l", csv], "3,5-6"],
+    ["replay", ["--from-file", ndjson], "2,4-5"],
+  ] as const) {
+    const topic = await moldau.topic(1);
+    await moldau.ok(["topic", "alter", topic, "-c", "max.message.bytes=2000", "-y"]);
+    const args = [command, ...flags, topic];
+    const stdin = input === undefined ? {} : { input };
+    const printed = await moldau.fails(args, 5, stdin);
+    assert.match(printed, new RegExp(`3 records are written, 3 failed;.* --lines ${ranges}\n`));
+    await moldau.ok(/topic alter .*/.exec(printed)![0].split(" "));
+    await moldau.ok([...args, "--lines", ranges], stdin);
+    const records = await moldau.lines(["consume", topic, "-e"]);
+    const written = records.map(({ value }) => /\d+/.exec(JSON.stringify(value))?.[0]);
+    assert.deepEqual(written.toSorted(), values);
+  }
+});
+
+test("refused values, and lines before an invalid one, are part of what is left", async () => {
+  await using moldau = new Session(await startVirtualTarget());
+  const [topic, large] = [await moldau.topic(1), "x".repeat(3000)];
+  await moldau.ok(["topic", "alter", topic, "-c", "max.message.bytes=2000", "-y"]);
+  const input = `k:${large}\nk:2\nno key\nk:4\nk:5\n`;
+  const produce = ["produce", topic, "-K", ":"];
+  assert.match(await moldau.fails(produce, 5, { input }), /--lines 1,3-\n/);
+  assert.match(await moldau.fails([...produce, "--lines", "1-3,5"], 5, { input }), /s 1,3,5\n/);
+  assert.match(await moldau.fails([...produce, "--lines", "x"], 2), /--lines takes ranges/);
+  assert.match(await moldau.fails(["produce", topic, "a", large], 5), /not written: 2\n/);
+  const kafka = ["kafka-console-producer", "--topic", topic];
+  assert.match(await moldau.fails(kafka, 5, { input: `${large}\n${input}` }), /sed -n '1,2p'/);
 });
 
 test("Ctrl-C ends a slow replay without waiting for the other records", async () => {

@@ -366,9 +366,9 @@ test("a file with an invalid line is refused before anything is written; a strea
   assert.match(await moldau.fails([...args, "-l", path], 2), /line 3 of .*nothing was written/);
   assert.deepEqual(await pairsIn(topic), []);
   const printed = await moldau.fails(args, 5, { input: text });
-  assert.match(printed, /line 3 of stdin: .*; 2 records are written\n.*--from-line 3\n$/);
+  assert.match(printed, /line 3 of stdin: .*; 2 records are written\n.*--lines 3-\n$/);
   const mended = text.replace('" "3', '":"3');
-  await moldau.ok([...args, "--from-line", "3"], { input: mended });
+  await moldau.ok([...args, "--lines", "3-"], { input: mended });
   assert.deepEqual(
     await pairsIn(topic),
     ["1", "2", "3", "4"].map((value) => [null, value]),
@@ -478,12 +478,12 @@ test("a record that is too large is reported with its line, and the others are w
 test("the remedy for a record that is too large names the limit that it exceeds", async () => {
   const topic = await moldau.topic();
   const produce = ["produce", topic, "-l", file("limits.txt", `one\n${"x".repeat(1_100_000)}\n`)];
-  assert.match(await moldau.fails(produce, 5), /fix: .*-X max\.request\.size=BYTES/);
-  const raised = [...produce, "-X", "max.request.size=2000000"];
+  assert.match(await moldau.fails(produce, 5), /fix: .*-X max\.request\.size=2097152,/);
+  const raised = [...produce, "-X", "max.request.size=2097152"];
   const refused = await moldau.fails(raised, 5);
-  assert.match(refused, /fix: .*moldau topic alter TOPIC -c max\.message\.bytes=BYTES/);
+  assert.match(refused, new RegExp(`topic alter ${topic} -c max.message.bytes=2097152\n`));
   assert.doesNotMatch(refused, /max\.request\.size/);
-  await moldau.ok(["topic", "alter", topic, "-c", "max.message.bytes=2000000"]);
+  await moldau.ok(["topic", "alter", topic, "-c", "max.message.bytes=2097152"]);
   await moldau.ok(raised);
 });
 

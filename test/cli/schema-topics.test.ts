@@ -177,7 +177,7 @@ test("CSV is checked before it is written with the topic's schema, and an import
   ] as const) {
     assert.match((await run(line)).stderr, message);
   }
-  assert.match((await run(command, broken)).stderr, /--from-line 3/);
+  assert.match((await run(command, broken)).stderr, /--lines 3-/);
   await ok(`${command} --from-line 3`, broken.replace("two", "9007199254740993"));
   const records = (await ok("consume orders -e -t %k=%v")).trim().split("\n");
   assert.deepEqual(records.toSorted(), ['007={"id":1}', 'bob={"id":9007199254740993}']);

@@ -123,11 +123,15 @@ test("a confirmation is refused if its records are deleted or replaced, and a st
   ];
   assert.equal((await send(api, `${stopped.confirmation}&stop=true`, WHOLE)).copied, 0);
   await admin.deleteRecords([{ topic: "orders", partition: 0, before: 2 }]);
-  assert.match((await send(api, deleted.confirmation, WHOLE)).error ?? "", /orders-0 lacks some/);
+  const refusalOf = async ({ confirmation }: typeof deleted): Promise<string> => {
+    const { status, value } = await api.ask("POST", confirmation, WHOLE);
+    return `${status} ${JSON.stringify(value)}`;
+  };
+  assert.match(await refusalOf(deleted), /^409 .*PLAN_OUTDATED.*orders-0 lacks some/);
   await admin.deleteTopic("orders");
   await admin.createTopic({ name: "orders", partitions: 1 });
   await api.ask("POST", PRODUCE, { key: null, value: "new", repeat: { count: 5 } });
-  assert.match((await send(api, replaced.confirmation, WHOLE)).error ?? "", /have changed/);
+  assert.match(await refusalOf(replaced), /^409 .*PLAN_OUTDATED.*have changed/);
   assert.ok((await admin.listTopics()).every(({ name }) => name !== "copy"));
 });
 

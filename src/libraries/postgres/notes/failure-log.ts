@@ -1,6 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { isKafkaError } from "../../client/errors.ts";
-import { commandFor } from "../../../common/core/shell-word.ts";
+import { sufficientLimit } from "../../client/producer/records/producer-error.ts";
 
 const WARN_EVERY_MS = 60_000;
 
@@ -42,9 +42,9 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 export function kafkaRemedyOf(error: unknown): string | undefined {
   if (!isKafkaError(error)) return undefined;
-  if (error.code !== "MESSAGE_TOO_LARGE") return REMEDIES[error.code] ?? error.remedy;
-  const flags = ["-c", "max.message.bytes=BYTES"];
-  return `Raise the topic's max.message.bytes with: ${commandFor("topic alter", error.context.topic ?? "TOPIC", flags)}`;
+  const limit = error.code === "MESSAGE_TOO_LARGE" ? sufficientLimit(error) : undefined;
+  if (limit === undefined) return REMEDIES[error.code] ?? error.remedy;
+  return `Raise the topic's max.message.bytes with: ${limit.command}`;
 }
 
 /** The error that has broken a transaction. */

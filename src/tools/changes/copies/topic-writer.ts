@@ -2,6 +2,7 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import type { Producer } from "../../../libraries/client/producer/producer.ts";
+import { refusedBytes } from "../../../libraries/client/producer/records/producer-error.ts";
 import type {
   RawRecord,
   RecordMetadata,
@@ -17,7 +18,7 @@ export const RECORD_ERRORS: ReadonlySet<string> = new Set([
   "INVALID_TIMESTAMP",
 ]);
 /** Writing stops after so many of these errors, because the result lists their records. */
-const REFUSALS_MAX = 1000;
+export const REFUSALS_MAX = 1000;
 
 export interface WriterOptions {
   /** Stops writing. Records that were sent before are still acknowledged. */
@@ -77,7 +78,9 @@ export class TopicWriter {
     const failures = this.#failures.sort((a, b) => a.partition - b.partition || a.index - b.index);
     const written = { count: this.#count, last: this.#last, isAllSent };
     const rest = this.#rest(isAllSent);
-    const blamed = failures.find((one) => !isOfRecord(one.error)) ?? failures[0];
+    // The remedy for the largest record serves the others too.
+    const [largest] = failures.toSorted((a, b) => refusedBytes(b.error) - refusedBytes(a.error));
+    const blamed = failures.find((one) => !isOfRecord(one.error)) ?? largest;
     if (error !== undefined || blamed === undefined) return { ...written, rest, error };
     return { ...written, rest, error: blamed.error, failed: { ...blamed, count: failures.length } };
   }

@@ -171,12 +171,13 @@ export const kafkaConsoleProducer = kafkaCommand({
     const { produce } = await import("../commands/records/produce.ts");
     const position = new InputPosition();
     const runs = recordRunsIn(terminal, [], readerOptions(reader), position);
-    const howToContinue = (line: number): string => `continue with line ${line}: tail -n +${line}`;
     return produce(terminal, reader.get("topic") ?? topic, sending, {
       runs,
       position,
       count: Infinity,
-      howToContinue,
+      given: {},
+      howToSend: (ranges) =>
+        `sed -n '${ranges.replaceAll(",", "p;").replace(/-$/, "-$$").replaceAll("-", ",")}p'`,
     });
   },
 });

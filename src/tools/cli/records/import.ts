@@ -3,7 +3,10 @@ import type {
   RecordMetadata,
 } from "../../../libraries/client/producer/records/producer-record.ts";
 import type { Producer } from "../../../libraries/client/producer/producer.ts";
-import { RECORD_ERRORS } from "../../changes/copies/topic-writer.ts";
+import { refusedBytes } from "../../../libraries/client/producer/records/producer-error.ts";
+import { RECORD_ERRORS, REFUSALS_MAX } from "../../changes/copies/topic-writer.ts";
+import { cutSpans, joinSpans, type OffsetSpans } from "../../selection/offset-spans.ts";
+import { linesText } from "./line-ranges.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { finalCommand } from "../../../common/core/shell-word.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
@@ -15,6 +18,7 @@ import {
   type RecordCheck,
   type RecordRuns,
 } from "./input.ts";
+import type { InputOptions } from "./record-maker.ts";
 import { untilStopped } from "./stoppable.ts";
 import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
 import { createTopics } from "../../../libraries/client/admin/topics.ts";
@@ -26,19 +30,16 @@ import {
   type Copy,
 } from "../../../libraries/client/producer/copying/copy-retention.ts";
 
-/** Failures that are reported one by one; the others are only counted. */
-const REPORTED_FAILURES_MAX = 5;
-
-/** How to continue at a line of the first of these files, as text for the user. */
-export type HowToContinue = (line: number, files: readonly string[]) => string;
-
 export interface ImportOptions {
   readonly topic: string;
   readonly position: InputPosition;
   /** Records to send at most. */
   readonly count: number;
   readonly check: RecordCheck;
-  readonly howToContinue: HowToContinue;
+  /** The lines that the user has chosen. */
+  readonly given: Pick<InputOptions, "lines" | "fromLine">;
+  /** How to send only some lines, for a command without `--lines`. */
+  readonly howToSend?: ((ranges: string) => string) | undefined;
   /** Called with every record before it is sent. */
   readonly before?: ((record: RawRecord) => Promise<void>) | undefined;
   /** Called when a record is acknowledged. */
@@ -49,17 +50,17 @@ export interface ImportOptions {
 export class Import {
   sent = 0;
   failed = 0;
-  /** The first few problems, by their messages. */
-  readonly problems = new Map<string, Problem>();
-  /** Why the import stopped before the end of the input, and how to continue. */
-  stopped: Problem | undefined;
+  /** Why not all records are written, and how to send the others. */
+  problem: Problem | undefined;
   readonly #options: ImportOptions;
-  /** Why no more records can be written. */
-  #fatal: Problem | undefined;
-  /** Records handed to the producer. */
-  #taken = 0;
-  #lastTaken: Position = { record: 0, line: 0, files: [] };
-  #firstFailed: Position | undefined;
+  /** For each code, the error of the largest record, because its remedy serves the others too. */
+  readonly #errors = new Map<string, { readonly error: unknown; readonly at: Position }>();
+  /** The lines of records that have failed one after the other, and the last of these records. */
+  readonly #unwritten: { partition: number; from: number; until: number; record: number }[] = [];
+  /** The rest of a file is not sent, because it would fail too. */
+  #isHalted = false;
+  /** The last record that was handed to the producer. */
+  #last: Position = { record: 0, line: 0, files: [], fileNumber: 1 };
 
   constructor(options: ImportOptions) {
     this.#options = options;
@@ -74,8 +75,9 @@ export class Import {
   ): Promise<void> {
     const { position } = this.#options;
     let cause: unknown;
+    let isAllSent = false;
     try {
-      await this.#sendAll(producer, untilStopped(terminal, runs, stop), stop);
+      isAllSent = await this.#sendAll(producer, untilStopped(terminal, runs, stop), stop);
       // A stopped stream is complete as far as it goes; the rest of a file can still be sent.
       if (stop.aborted && position.isFile) cause = new Problem("MLD3006", "stopped");
     } catch (thrown) {
@@ -83,31 +85,32 @@ export class Import {
     } finally {
       await producer.close();
     }
-    cause ??= position.isFile ? this.#fatal : undefined;
-    if (cause === undefined) return;
-    if (this.sent === 0 && this.failed === 0) throw cause;
-    this.stopped = this.#stoppedBy(cause);
+    if (cause === undefined && this.failed === 0) return;
+    if (this.#last.record === 0) throw cause;
+    this.problem = this.#problemOf(cause, cause !== undefined || (position.isFile && !isAllSent));
   }
 
-  async #sendAll(producer: Producer, runs: RecordRuns, stop: AbortSignal): Promise<void> {
+  /** Returns false if it has left records out. */
+  async #sendAll(producer: Producer, runs: RecordRuns, stop: AbortSignal): Promise<boolean> {
     const { position, check, before } = this.#options;
     let left = this.#options.count;
     for await (const run of runs) {
       for (const record of run) {
-        if (stop.aborted || (this.#fatal !== undefined && position.isFile)) return;
+        if (stop.aborted || (this.#isHalted && position.isFile)) return false;
         check(record, position);
         await before?.(record);
         await producer.ready();
         this.#send(producer, record);
-        if (--left <= 0) return;
+        if (--left <= 0) return true;
       }
     }
+    return true;
   }
 
   #send(producer: Producer, record: RawRecord): void {
     const { topic, after, position } = this.#options;
-    const at = { record: ++this.#taken, line: position.line, files: position.files };
-    this.#lastTaken = at;
+    const { line, files, fileNumber } = position;
+    const at = (this.#last = { record: this.#last.record + 1, line, files, fileNumber });
     producer.send(topic, record).then(
       (metadata) => {
         this.sent++;
@@ -117,61 +120,80 @@ export class Import {
     );
   }
 
-  #fail(thrown: unknown, at: Position): void {
-    this.failed++;
-    const problem = problemOf(thrown);
-    const { code, message, remedy, exitCode } = problem;
-    if (!RECORD_ERRORS.has(code)) {
-      this.#fatal ??= problem;
-      if (at.record < (this.#firstFailed?.record ?? Infinity)) this.#firstFailed = at;
-      // Reported once, as the reason why the import stopped.
-      if (this.#options.position.isFile) return;
-    }
-    if (this.problems.size >= REPORTED_FAILURES_MAX || this.problems.has(message)) return;
-    const where = at.line === 0 ? "" : `${lineOf(at)}: `;
-    const located = new Problem(code, `${where}${message}`, { remedy, exitCode, cause: thrown });
-    this.problems.set(message, located);
+  #fail(error: unknown, at: Position): void {
+    const { code } = problemOf(error);
+    if (++this.failed >= REFUSALS_MAX || !RECORD_ERRORS.has(code)) this.#isHalted = true;
+    const known = this.#errors.get(code);
+    if (known === undefined || refusedBytes(error) > refusedBytes(known.error))
+      this.#errors.set(code, { error, at });
+    // Arguments and whole files have no lines, so they are counted.
+    const [partition, from] = at.line === 0 ? [1, at.record] : [at.fileNumber, at.line];
+    const span = { partition, from, until: from + 1, record: at.record };
+    const before = this.#unwritten.at(-1);
+    if (before?.partition !== partition || before.record !== at.record - 1)
+      this.#unwritten.push(span);
+    else Object.assign(before, span, { from: before.from });
   }
 
-  #stoppedBy(cause: unknown): Problem {
-    const { position, howToContinue } = this.#options;
-    const { code, message, remedy, exitCode } = problemOf(cause);
+  #problemOf(cause: unknown, hasUnsent: boolean): Problem {
+    const problems = cause === undefined ? [] : [problemOf(cause)];
+    for (const [code, { error, at }] of this.#errors) {
+      const problem = problemOf(error);
+      const where = at.line === 0 || !RECORD_ERRORS.has(code) ? "" : `${lineOf(at)}: `;
+      problems.push(new Problem(code, where + problem.message, problem));
+    }
+    const blamed = problems.find((one) => !RECORD_ERRORS.has(one.code)) ?? problems[0]!;
+    const { code, remedy } = blamed;
     const written = `${countText(this.sent, "record")} ${this.sent === 1 ? "is" : "are"} written`;
-    const failed = this.failed === 0 ? "" : `, ${this.failed} failed`;
-    const next = this.#firstFailed ?? this.#afterLast();
-    const from = position.line === 0 ? undefined : howToContinue(next.line, next.files);
-    // Partitions fail independently: others may have written records after the first failure.
-    const twice = this.#firstFailed === undefined ? 0 : this.#taken - next.record + 1 - this.failed;
-    const again =
-      twice <= 0 ? "" : ` (${countText(twice, "record")} after it will be written twice)`;
+    const parts = problems.map(({ message }) => message);
+    parts.push(this.failed === 0 ? written : `${written}, ${this.failed} failed`);
+    if (this.sent === 0) return new Problem(code, parts.join("; "), blamed);
+    const again = this.#howToContinue(hasUnsent);
     // A command can be pasted only if nothing follows it.
     const endsInCommand = remedy !== undefined && finalCommand(remedy) !== undefined;
-    const later = endsInCommand && from !== undefined ? `; after the fix, ${from}${again}` : "";
-    return new Problem(code, `${message}; ${written}${failed}${later}`, {
-      remedy: endsInCommand
-        ? remedy
-        : `${[remedy, from].filter((part) => part !== undefined).join("; then ")}${again}`,
-      exitCode: this.sent === 0 ? exitCode : ExitCode.partial,
-      cause,
+    if (endsInCommand) parts.push(`after the fix, ${again}`);
+    return new Problem(code, parts.join("; "), {
+      remedy: endsInCommand ? remedy : [remedy, again].filter(Boolean).join("; then "),
+      exitCode: ExitCode.partial,
+      cause: blamed.cause,
     });
   }
 
-  /** The line that could not be sent, or the one after the last. */
-  #afterLast(): Position {
-    const { line, files } = this.#options.position;
-    const last = this.#lastTaken;
-    const isSent = last.line === line && last.files === files;
-    return { record: this.#taken + 1, line: isSent ? line + 1 : line, files };
+  #howToContinue(hasUnsent: boolean): string {
+    const { given, count, howToSend } = this.#options;
+    const ranges = linesText(this.#rest(hasUnsent));
+    if (this.#last.line === 0) return `send only the values that are not written: ${ranges}`;
+    const only = "send only the lines that are not written";
+    if (howToSend !== undefined) return `${only}: ${howToSend(ranges)}`;
+    const limit = count === Infinity ? "" : ` --count ${count - this.sent}`;
+    const old = given.fromLine === undefined ? given.lines && "--lines" : "--from-line";
+    const replaced = old === undefined ? "" : `without your ${old}, and `;
+    return `${only}: repeat the command ${replaced}with --lines ${ranges}${limit}`;
+  }
+
+  /** The lines that have failed or were not sent. */
+  #rest(hasUnsent: boolean): OffsetSpans {
+    const { position, given } = this.#options;
+    const { record, line, fileNumber } = this.#last;
+    const isSent = line === position.line && fileNumber === position.fileNumber;
+    const [first, next, files] =
+      line === 0
+        ? [1, record + 1, 1]
+        : [position.fileNumber, position.line + Number(isSent), position.files.length || 1];
+    const unsent = Array.from({ length: hasUnsent ? files : 0 }, (_, index) => ({
+      partition: first + index,
+      from: (index === 0 && next) || 1,
+      until: Infinity,
+    }));
+    const spans = [...this.#unwritten, ...unsent];
+    return given.lines === undefined ? joinSpans(spans) : cutSpans(given.lines, spans);
   }
 }
 
 /** The position of a record in the input. */
-interface Position {
+interface Position extends Pick<InputPosition, "line" | "files" | "fileNumber"> {
   /** Number of the record among all that were sent. */
   readonly record: number;
-  readonly line: number;
-  /** The file of the line, and the files after it. */
-  readonly files: readonly string[];
 }
 
 /** The records of an input, each of them checked. */

@@ -6,6 +6,7 @@ import { unescapeText } from "../parsing/escapes.ts";
 import { unreadable } from "../files/read-file.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { HeldRecords } from "./held-records.ts";
+import { isChosenLine } from "./line-ranges.ts";
 import { LineSplitter } from "./lines.ts";
 import { isBlank, RecordMaker, type InputOptions, type MadeRecord } from "./record-maker.ts";
 
@@ -16,6 +17,7 @@ export type RecordRuns = AsyncIterable<Iterable<RawRecord>>;
 export class InputPosition {
   /** The current file and the ones after it; empty for standard input. */
   files: readonly string[] = [];
+  fileNumber = 1;
   /** Line of the last record; 0 before the first. */
   line = 0;
   /** Whether the input is a file, which can be read again. */
@@ -41,6 +43,7 @@ export async function* recordRunsIn(
   }
   for (const [index, file] of files.entries()) {
     position.files = files.slice(index);
+    position.fileNumber = index + 1;
     position.line = 0;
     const records = held?.get(index);
     position.isFile = records !== undefined || (file === "-" ? isRedirected : isPlainFile(file));
@@ -164,6 +167,7 @@ class LineReader {
   }
 
   #record(content: Buffer, number: number): MadeRecord | undefined {
+    if (!isChosenLine(this.#options.lines, number, this.#position.fileNumber)) return undefined;
     this.#position.line = number;
     const line = withoutMark(content);
     const where = `line ${number} of ${this.#name}`;
@@ -200,6 +204,7 @@ export async function checkFiles(
   for (const [index, file] of files.entries()) {
     if (file === "-" || !isPlainFile(file) || !canFail(options)) continue;
     position.files = files.slice(index);
+    position.fileNumber = index + 1;
     const own = index === 0 ? options : { ...options, fromLine: undefined };
     position.isFile = true;
     const source = fs.createReadStream(file);

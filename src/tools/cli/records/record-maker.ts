@@ -1,6 +1,7 @@
 import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";
 import type { HeaderValue } from "../../../libraries/client/topics/headers.ts";
 import { messageOf } from "../../../common/core/errors.ts";
+import type { OffsetSpans } from "../../selection/offset-spans.ts";
 import { unescapeText } from "../parsing/escapes.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { CsvOptions } from "./csv/csv-options.ts";
@@ -14,17 +15,17 @@ export interface InputOptions {
   readonly format: "lines" | "ndjson" | "csv" | "whole";
   readonly csv?: CsvOptions;
   /** The text after each record; undefined for a new line. */
-  readonly delimiter: string | undefined;
-  readonly keySeparator: string | undefined;
+  readonly delimiter?: string | undefined;
+  readonly keySeparator?: string | undefined;
   /** Headers such as `a:1,b:2` before key and value, as in kafka-console-producer. */
-  readonly headers: HeaderSyntax | undefined;
+  readonly headers?: HeaderSyntax | undefined;
   /** Parts that are the same for all records. */
   readonly fixed: FixedParts;
-  readonly encodeKey: Encoder | undefined;
-  readonly encodeValue: Encoder | undefined;
+  readonly encodeKey?: Encoder | undefined;
+  readonly encodeValue?: Encoder | undefined;
   readonly emptyIsNull: boolean;
   /** Keys, values and headers with this text become null. */
-  readonly nullMarker: string | undefined;
+  readonly nullMarker?: string | undefined;
   /** A line without a separator is only a value, not an error. */
   readonly lenient: boolean;
   /** Also use the partition of an ndjson line that was consumed, which is where the record came from. */
@@ -33,19 +34,15 @@ export interface InputOptions {
   readonly onKeyReplaced?: () => void;
   /** Skip the lines of the first file before this one. */
   readonly fromLine?: number | undefined;
+  /** Skip all other lines. */
+  readonly lines?: OffsetSpans | undefined;
 }
 
 /** Every line is a value. */
 export const PLAIN_INPUT: InputOptions = {
   format: "lines",
-  delimiter: undefined,
-  keySeparator: undefined,
-  headers: undefined,
   fixed: { key: undefined, partition: undefined, timestamp: undefined, headers: [] },
-  encodeKey: undefined,
-  encodeValue: undefined,
   emptyIsNull: false,
-  nullMarker: undefined,
   lenient: false,
 };
 
@@ -88,7 +85,7 @@ export class RecordMaker {
   /** A record with only a value, and the key of all records. */
   value(bytes: Buffer): MadeRecord {
     const { fixed, encodeValue } = this.#options;
-    return this.#record(fixed.key ?? null, this.#part(bytes, encodeValue, "the value"), []);
+    return this.record(fixed.key ?? null, this.#part(bytes, encodeValue, "the value"), []);
   }
 
   /**
@@ -106,7 +103,7 @@ export class RecordMaker {
     }
     if (this.#separator === undefined) {
       const value = this.#part(rest, encodeValue, where);
-      return this.#record(fixed.key ?? null, value, headers);
+      return this.record(fixed.key ?? null, value, headers);
     }
     const at = rest.indexOf(this.#separator);
     if (at < 0 && !lenient && fixed.key === undefined) {
@@ -119,12 +116,7 @@ export class RecordMaker {
     // The key of a line takes precedence over that of all records.
     const key = at < 0 ? fixed.key : this.#part(rest.subarray(0, at), encodeKey, where);
     const value = at < 0 ? rest : rest.subarray(at + this.#separator.length);
-    return this.#record(key ?? null, this.#part(value, encodeValue, where), headers);
-  }
-
-  /** A record with a key and a value that are already encoded. */
-  encoded({ key, value }: { readonly key: Buffer | null; readonly value: Buffer }): MadeRecord {
-    return this.#record(key, value, []);
+    return this.record(key ?? null, this.#part(value, encodeValue, where), headers);
   }
 
   /** A record from a line of ndjson. */
@@ -138,7 +130,7 @@ export class RecordMaker {
     const partition = wasRead && !keepPartitions ? undefined : parsed.partition;
     const pairs = headers.map((header) => [header.key, header.value] as const);
     if (key !== null && fixed.key?.equals(key) === false) this.#options.onKeyReplaced?.();
-    const made = this.#record(
+    const made = this.record(
       fixed.key === undefined ? this.#orNull(key) : fixed.key,
       this.#orNull(value),
       pairs,
@@ -151,7 +143,8 @@ export class RecordMaker {
     return this.#null?.equals(bytes) === true ? null : bytes;
   }
 
-  #record(
+  /** A record from parts that are already encoded. */
+  record(
     key: Buffer | null,
     value: Buffer | null,
     headers: readonly (readonly [string, HeaderValue])[],

@@ -1,34 +1,18 @@
-import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type {
   RawRecord,
   RecordMetadata,
 } from "../../../libraries/client/producer/records/producer-record.ts";
-import {
-  TransactionalProducer,
-  type TransactionalProducerOptions,
-} from "../../../libraries/client/producer/transactional-producer.ts";
+import type { TransactionalProducer } from "../../../libraries/client/producer/transactional-producer.ts";
 import type { Transaction } from "../../../libraries/client/producer/transactions/transaction.ts";
 import { problemOf, Problem } from "../terminal/problem.ts";
 
-/** Records to send in one transaction. */
-export interface OneTransaction {
-  readonly transactionalId: string;
-  readonly topic: string;
-  readonly records: AsyncIterable<RawRecord>;
-  /** How long to wait for the start and for the end of the transaction. */
-  readonly timeoutMs: number;
-  readonly options: TransactionalProducerOptions;
-}
-
-/** Sends all records in a transaction; resolves with their offsets. */
+/** Sends all records in a transaction, and closes the producer. `timeoutMs` limits the start and the end. */
 export async function sendInTransaction(
-  cluster: Cluster,
-  { transactionalId, topic, records, timeoutMs, options }: OneTransaction,
+  producer: TransactionalProducer,
+  topic: string,
+  records: AsyncIterable<RawRecord>,
+  timeoutMs: number,
 ): Promise<RecordMetadata[]> {
-  const producer = new TransactionalProducer(cluster, transactionalId, {
-    ...options,
-    checkRetention: false,
-  });
   try {
     const transaction = await producer.begin({ timeoutMs });
     try {

@@ -1,4 +1,5 @@
 import { MoldauError, messageOf } from "../../../common/core/errors.ts";
+import { sufficientLimit } from "../../../libraries/client/producer/records/producer-error.ts";
 import { ExitCode } from "./exit-code.ts";
 import { paintFor, type Terminal } from "./terminal.ts";
 import { escapeMessage } from "./control-characters.ts";
@@ -201,11 +202,6 @@ const known: Readonly<Record<string, Known>> = {
     exitCode: ExitCode.usage,
     remedy: "check the properties sasl.oauthbearer.…: moldau help connection",
   },
-  MESSAGE_TOO_LARGE: {
-    code: "MESSAGE_TOO_LARGE",
-    remedy:
-      "raise the producer's limit with -X max.request.size=BYTES; the topic's max.message.bytes must allow the record too",
-  },
   TOO_FEW_BROKERS: { code: "MLD2001", exitCode: ExitCode.usage },
   CLUSTER_ID_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
   TEXT_UNREADABLE: { code: "MLD2001", exitCode: ExitCode.usage },
@@ -220,12 +216,6 @@ const known: Readonly<Record<string, Known>> = {
   MOVE_INCOMPLETE: { code: "MLD3031" },
   INVALID_ARGUMENT: { code: "MLD2002", exitCode: ExitCode.usage },
   INVALID_ADDRESS: { code: "MLD2002", exitCode: ExitCode.usage },
-};
-
-/** A broker has refused the record, so the producer's limit is large enough. */
-const TOO_LARGE_FOR_TOPIC: Known = {
-  code: "MESSAGE_TOO_LARGE",
-  remedy: "raise the topic's limit: moldau topic alter TOPIC -c max.message.bytes=BYTES",
 };
 
 /** Controllers send one of these texts for each topic of a request that exceeds their limit. */
@@ -267,7 +257,11 @@ function knownOf(error: MoldauError): Known {
   if (status === 401 || status === 403)
     return { code: error.code, exitCode: ExitCode.notAuthorised };
   const isFromBroker = "errorCode" in error && error.errorCode !== undefined;
-  if (isFromBroker && error.code === "MESSAGE_TOO_LARGE") return TOO_LARGE_FOR_TOPIC;
+  const limit = sufficientLimit(error);
+  if (limit !== undefined) {
+    const flag = isFromBroker ? "" : `add -X max.request.size=${limit.bytes}, and if necessary `;
+    return { code: error.code, remedy: `${flag}raise the topic's limit: ${limit.command}` };
+  }
   const found = isFromBroker && error.code === "INVALID_CONFIG" ? undefined : known[error.code];
   return found ?? { code: error.code };
 }

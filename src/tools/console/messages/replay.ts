@@ -1,3 +1,4 @@
+import { MoldauError } from "../../../common/core/errors.ts";
 import { type LogPosition, topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { isReplayed } from "../../changes/copies/dead-letter-return.ts";
 import { countRecords, Replay, type ReplaySource } from "../../changes/copies/replay.ts";
@@ -41,6 +42,26 @@ export async function planReplay(
   return { ...count, offsets: spansText(offsets), topicId, ...warned([...notes(), ...readers]) };
 }
 
+/** Refuses a plan whose records are no longer the same. */
+export async function checkReplayPlan(
+  state: ConsoleState,
+  source: string,
+  plan: ReplayRequest & ReplayPlan,
+  signal: AbortSignal,
+): Promise<void> {
+  const outdated = (message: string): BadRequest =>
+    new BadRequest(message, "Check the new plan.", "PLAN_OUTDATED");
+  const chosen = await select(state, source, plan).catch((thrown: unknown) => {
+    const isRefusal = thrown instanceof MoldauError && thrown.code === "INVALID_ARGUMENT";
+    throw isRefusal ? outdated(thrown.message) : thrown;
+  });
+  await awaitTransactions(state.kafka.cluster, chosen.selected, signal);
+  const { read, offsets, topicId } = chosen;
+  const total = plan.isEstimate ? countOffsets(offsets) : await countRecords(read, signal);
+  if (plan.topicId !== topicId || plan.total !== total)
+    throw outdated(`The chosen records of ${source} have changed since the plan.`);
+}
+
 /** Copies records to a topic, which is created like the source if it is missing. With a plan, it copies exactly its records. */
 export function replay(
   state: ConsoleState,
@@ -54,18 +75,12 @@ export function replay(
     const chosen = await select(state, source, { ...request, ...shown });
     const { read, offsets } = chosen;
     await awaitTransactions(cluster, chosen.selected, signal);
-    const isCounted = shown !== undefined && shown.isEstimate !== true;
-    const total = isCounted ? await countRecords(read, signal) : countOffsets(offsets);
-    if (shown !== undefined && (shown.topicId !== chosen.topicId || shown.total !== total))
-      throw new BadRequest(
-        `The chosen records of ${source} have changed since the plan, so nothing was copied.`,
-        "Check the new plan.",
-        "PLAN_OUTDATED",
-      );
+    signal.throwIfAborted();
     const how = { source, target, create: true, keepPartitions, newTimestamps };
     const prepared = await Replay.prepare(cluster, how, false);
     await prepared.checkRetention(read, signal);
-    const planned = { total, ...(!isCounted && { isEstimate: true }) };
+    const { total, isEstimate } = shown ?? { total: countOffsets(offsets), isEstimate: true };
+    const planned = { total, ...(isEstimate && { isEstimate }) };
     const onWritten = (copied: number): void => report({ copied, ...planned, done: false });
     return {
       ...(await prepared.copy(read, { signal, perSecond, onWritten })),

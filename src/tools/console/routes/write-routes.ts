@@ -7,7 +7,7 @@ import { readBody } from "../http/request.ts";
 import { respondToAction } from "../http/respond.ts";
 import { checkCopyStaysHidden } from "../messages/check-copy.ts";
 import { planProduce, produce } from "../messages/produce.ts";
-import { planReplay, replay } from "../messages/replay.ts";
+import { checkReplayPlan, planReplay, replay } from "../messages/replay.ts";
 import { refuseUnusedChoices } from "../messages/selection-query.ts";
 import { lastProgress, textOf, type Write } from "../messages/writes.ts";
 import type { ProduceRequest, WriteProgress } from "../shared/message-api.ts";
@@ -35,7 +35,12 @@ export function writeRoutes(app: Hono, state: ConsoleState): void {
     checkCopyStaysHidden(state.masks, { source, target: request.target });
     return respondToAction(context, {
       check: () => planReplay(state, source, request, context.req.raw.signal),
-      perform: (shown) => stream(context, state, replay(state, source, request, shown)),
+      async perform(shown) {
+        // Once the stream has begun, its status cannot change.
+        if (shown !== undefined && context.req.query("stop") !== "true")
+          await checkReplayPlan(state, source, { ...request, ...shown }, context.req.raw.signal);
+        return stream(context, state, replay(state, source, request, shown));
+      },
     });
   });
 }

@@ -1,4 +1,5 @@
 import { messageOf, MoldauError } from "../../../../common/core/errors.ts";
+import { commandFor } from "../../../../common/core/shell-word.ts";
 import { clientError, kafkaError, KafkaError } from "../../errors.ts";
 
 /** The error when the producer's buffer (`bufferBytes`) is full. */
@@ -13,11 +14,38 @@ export function bufferFull(topic: string, bufferBytes: number): KafkaError {
 /** The error for a record that is larger than a request may be. */
 export function recordTooLarge(topic: string, bytes: number, maxBytes: number): KafkaError {
   const message = `topic ${topic}: a record of ${bytes} bytes exceeds the request limit of ${maxBytes}`;
-  return kafkaError(`${message} (MESSAGE_TOO_LARGE)`, {
-    code: "MESSAGE_TOO_LARGE",
-    context: { topic },
-    remedy: "Raise the producer's requestBytesMax, and max.message.bytes of the topic with it.",
-  });
+  return withRefusedBytes(
+    kafkaError(`${message} (MESSAGE_TOO_LARGE)`, {
+      code: "MESSAGE_TOO_LARGE",
+      context: { topic },
+      remedy: "Raise the producer's requestBytesMax, and max.message.bytes of the topic with it.",
+    }),
+    bytes,
+  );
+}
+
+const refusedSizes = new WeakMap<Error, number>();
+
+/** Notes the size of the batch that an error refuses as too large. */
+export function withRefusedBytes<E extends Error>(error: E, bytes: number): E {
+  refusedSizes.set(error, bytes);
+  return error;
+}
+
+/** The size of the batch that an error or its cause refuses as too large, and 0 for other errors. */
+export function refusedBytes(error: unknown): number {
+  return error instanceof Error ? (refusedSizes.get(error) ?? refusedBytes(error.cause)) : 0;
+}
+
+/** Compression can make a batch slightly larger. */
+const SIZE_MARGIN = 1.1;
+
+/** A limit that admits the refused batch, and the command that gives it to the topic. */
+export function sufficientLimit(error: unknown): { bytes: number; command: string } | undefined {
+  const topic = error instanceof KafkaError ? error.context.topic : undefined;
+  if (topic === undefined || refusedBytes(error) === 0) return undefined;
+  const bytes = 2 ** Math.ceil(Math.log2(refusedBytes(error) * SIZE_MARGIN));
+  return { bytes, command: commandFor("topic alter", topic, ["-c", `max.message.bytes=${bytes}`]) };
 }
 
 /** The error for a key, value or header that cannot be encoded. `cause` is the codec's error. */

@@ -17,7 +17,12 @@ import {
   type PartitionResponse,
   type ProduceParameters,
 } from "./produce-request.ts";
-import { closedBefore, errorOf, maybeWritten } from "../records/producer-error.ts";
+import {
+  closedBefore,
+  errorOf,
+  maybeWritten,
+  withRefusedBytes,
+} from "../records/producer-error.ts";
 import type { PartitionQueue, ProducerTopic, QueuedBatch } from "../batches/producer-topic.ts";
 import type { RecordAccumulator } from "../batches/record-accumulator.ts";
 import type { TopicLookup } from "./topic-lookup.ts";
@@ -480,6 +485,7 @@ export class Sender {
       accumulator.replace(batch, batch.split());
       return;
     }
+    if (isTooLarge(code)) withRefusedBytes(error, batch.uncompressedBytes);
     if (noIdempotence.has(code) && batch.identity !== undefined && identities.doWithout?.(error)) {
       queue.putBack(batch);
       return;

@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { Producer } from "../../../../libraries/client/producer/producer.ts";
 import type {
@@ -14,7 +15,16 @@ import {
   type ConnectionOptions,
   type OutputOptions,
 } from "../../command-line/common-options.ts";
-import { choice, duration, flag, givenOf, text, texts, whole } from "../../command-line/option.ts";
+import {
+  choice,
+  duration,
+  flag,
+  givenOf,
+  selector,
+  text,
+  texts,
+  whole,
+} from "../../command-line/option.ts";
 import { refuseWith, refuseWithout, warnWith, warnWithout } from "../../command-line/flag-rules.ts";
 import { hasRegistry } from "../../connection/settings.ts";
 import { timeoutMsOf, withCluster } from "../../connection/with-cluster.ts";
@@ -30,7 +40,7 @@ import {
   nothingWritten,
   prepareImport,
   prepareTopic,
-  type HowToContinue,
+  type ImportOptions,
 } from "../../records/import.ts";
 import {
   checkFiles,
@@ -41,6 +51,7 @@ import {
   type RecordCheck,
   type RecordRuns,
 } from "../../records/input.ts";
+import { parseLines } from "../../records/line-ranges.ts";
 import { RecordMaker, type FixedParts, type InputOptions } from "../../records/record-maker.ts";
 import type { Encoders } from "../../records/schema-encoder.ts";
 import { unlessStopped } from "../../records/stoppable.ts";
@@ -69,16 +80,11 @@ export type SendingOptions = ConnectionOptions &
   > & { readonly lingerMs?: number | undefined };
 
 /** The records to send, and their source. */
-export interface Input {
+export interface Input extends Pick<ImportOptions, "position" | "count" | "given" | "howToSend"> {
   readonly runs: RecordRuns;
-  /** The current position in files or stdin. */
-  readonly position: InputPosition;
-  /** Records to send at most. */
-  readonly count: number;
   readonly hasTimestamps?: boolean;
   /** Checks the files before the first record is written. */
   readonly check?: (check: RecordCheck) => Promise<void>;
-  readonly howToContinue: HowToContinue;
 }
 
 const sentShape = shape("Sent", "one record that was written", {
@@ -162,6 +168,11 @@ export const produceCommand = command({
       about: "start at this line, to continue an import that stopped",
       rare: true,
     }),
+    lines: selector({
+      takes: "ranges",
+      about: "only these lines, such as 2,5-9,40-, from an import that failed",
+      rare: true,
+    }),
     encode: texts({
       takes: "[key=|value=]type",
       about:
@@ -240,11 +251,12 @@ export const produceCommand = command({
     refuseWith("[value...] --tombstone", "--format=csv", "name the file with -l FILE"),
     refuseWithout("--key-column --separator --header-line --decimal", "--format=csv"),
     refuseWith("--key-separator", "--format=ndjson"),
-    refuseWith("--key-separator --delimiter --from-line", "--format=whole"),
-    refuseWith("--file --delimiter --from-line", "[value...]"),
+    refuseWith("--key-separator --delimiter --from-line --lines", "--format=whole"),
+    refuseWith("--from-line", "--lines"),
+    refuseWith("--file --delimiter --from-line --lines", "[value...]"),
     refuseWith("--file", "--tombstone", SEVERAL_KEYS),
     refuseWith("--schema", "[value...] --file", "to write with a schema, use --value-schema"),
-    warnWith("--key-separator --delimiter --from-line --format --count", "--tombstone"),
+    warnWith("--key-separator --delimiter --from-line --lines --format --count", "--tombstone"),
     warnWithout("--transaction-timeout", "--transactional-id"),
   ],
   async run({ terminal, args: [topic = "", ...values], options }): Promise<ExitCode> {
@@ -291,8 +303,7 @@ export const produceCommand = command({
       hasTimestamps: options.format === "ndjson" || options.timestamp !== undefined,
       check: (check) =>
         given === undefined ? checkFiles(files, input, { count, check }, held) : Promise.resolve(),
-      howToContinue: (line, rest) =>
-        `continue with line ${line}: ${rest.map((file) => `-l ${file} `).join("")}--from-line ${line}`,
+      given: input,
     });
   },
 });
@@ -346,8 +357,7 @@ interface Sending {
   readonly stop: AbortSignal;
 }
 
-/** The numbers of sent and failed records, with their problems. */
-type Tally = Pick<Import, "sent" | "failed" | "problems" | "stopped">;
+type Tally = Pick<Import, "sent" | "problem">;
 
 /** Sends all records in one transaction. Their offsets are printed after the commit. */
 async function sendInOneTransaction(sending: Sending): Promise<Tally> {
@@ -355,37 +365,28 @@ async function sendInOneTransaction(sending: Sending): Promise<Tally> {
   const { acks, idempotent: _idempotent, ...rest } = how;
   if (acks !== -1) throw usageProblem("a transaction needs --acks all");
   const { sendInTransaction } = await import("../../records/transaction.ts");
+  const { TransactionalProducer } =
+    await import("../../../../libraries/client/producer/transactional-producer.ts");
+  const producer = new TransactionalProducer(cluster, options["transactional-id"] ?? "", rest);
   const records = checkedRecords(input, check, teeOf(terminal, options));
-  const sent = await sendInTransaction(cluster, {
-    transactionalId: options["transactional-id"] ?? "",
-    topic,
-    records: unlessStopped(terminal, records, stop),
-    timeoutMs: timeoutMsOf(options),
-    options: rest,
-  });
+  const all = unlessStopped(terminal, records, stop);
+  const sent = await sendInTransaction(producer, topic, all, timeoutMsOf(options));
   const report = makeReport(terminal, options);
   if (report !== undefined) sent.forEach(report);
-  return { sent: sent.length, failed: 0, problems: new Map(), stopped: undefined };
+  return { sent: sent.length, problem: undefined };
 }
 
 async function send(sending: Sending): Promise<Tally> {
   const { terminal, cluster, topic, options, how, input, check, stop } = sending;
   const { transactionTimeoutMs: _timeout, ...rest } = how;
   const importing = new Import({
+    ...input,
     topic,
-    position: input.position,
-    count: input.count,
     check,
-    howToContinue: input.howToContinue,
     before: teeOf(terminal, options),
     after: makeReport(terminal, options),
   });
-  await importing.run(
-    terminal,
-    new Producer(cluster, { ...rest, checkRetention: false }),
-    input.runs,
-    stop,
-  );
+  await importing.run(terminal, new Producer(cluster, rest), input.runs, stop);
   return importing;
 }
 
@@ -409,6 +410,7 @@ export function producerOptions(options: SendingOptions, properties: ReadonlyMap
     acks: acks === undefined ? (configured.acks ?? -1) : acksOf(acks),
     compression: options.compression ?? configured.compression ?? "none",
     createTopics: options.create === true,
+    checkRetention: false,
     ...(lingerMs === undefined ? {} : { lingerMs }),
     ...(timeout === undefined ? {} : { deliveryTimeoutMs: timeout }),
     ...(transactionTimeoutMs === undefined ? {} : { transactionTimeoutMs }),
@@ -474,20 +476,13 @@ async function conclude(
   tally: Tally,
   elapsedMs: number,
 ): Promise<ExitCode> {
-  for (const problem of tally.problems.values()) printProblem(terminal, problem, false);
-  if (terminal.stderr.isTTY === true) {
+  if (terminal.stderr.isTTY === true && tally.problem === undefined) {
     const { dim } = paintFor(terminal, terminal.stderr);
-    const failed = tally.failed === 0 ? "" : `, ${tally.failed} failed`;
     const text = `${countText(tally.sent, "record")} sent to ${topic} in ${Math.round(elapsedMs)} ms`;
-    await write(terminal.stderr, dim(`${text}${failed}\n`));
+    await write(terminal.stderr, dim(`${text}\n`));
   }
-  if (tally.stopped !== undefined) {
-    printProblem(terminal, tally.stopped, false);
-    return tally.stopped.exitCode;
-  }
-  if (tally.failed === 0) return ExitCode.ok;
-  const [first] = tally.problems.values();
-  return tally.sent > 0 ? ExitCode.partial : (first?.exitCode ?? ExitCode.failed);
+  if (tally.problem !== undefined) printProblem(terminal, tally.problem, false);
+  return tally.problem?.exitCode ?? ExitCode.ok;
 }
 
 /** The records from arguments, or the tombstone; undefined if the records come from input. */
@@ -502,13 +497,9 @@ function givenRecords(
     const { key } = input.fixed;
     if (key === undefined || key === null)
       throw usageProblem("--tombstone needs the --key to delete");
-    return inOneRun([{ ...new RecordMaker(input).value(Buffer.alloc(0)), value: null }]);
+    return Readable.from([[new RecordMaker(input).record(key, null, [])]]);
   }
-  return values.length === 0 ? undefined : inOneRun(recordsOf(values, input));
-}
-
-async function* inOneRun(records: Iterable<RawRecord>): AsyncGenerator<Iterable<RawRecord>> {
-  yield await Promise.resolve(records);
+  return values.length === 0 ? undefined : Readable.from([recordsOf(values, input)]);
 }
 
 function* recordsOf(values: readonly string[], input: InputOptions): Generator<RawRecord> {
@@ -535,7 +526,6 @@ function inputOptions(options: Options<typeof produceCommand>, encoders: Encoder
     },
     delimiter: options.delimiter,
     keySeparator: options["key-separator"],
-    headers: undefined,
     fixed: fixedParts(options, encoders.key),
     encodeKey: encoders.key,
     encodeValue: encoders.value,
@@ -543,6 +533,7 @@ function inputOptions(options: Options<typeof produceCommand>, encoders: Encoder
     nullMarker: options.null,
     lenient: false,
     fromLine: options["from-line"],
+    lines: parseLines(options.lines),
   };
 }
 

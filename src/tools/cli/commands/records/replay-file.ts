@@ -15,6 +15,7 @@ import { bothOf, choiceOf, type RecordChoice } from "../../records/record-choice
 import { usageProblem } from "../../terminal/problem.ts";
 import { checkAhead, checkedRecords, Import, prepareImport } from "../../records/import.ts";
 import { InputPosition, isPlainFile, recordRunsIn, type RecordRuns } from "../../records/input.ts";
+import { parseLines } from "../../records/line-ranges.ts";
 import type { PrintableRecord } from "../../records/printable.ts";
 import { PLAIN_INPUT, type InputOptions } from "../../records/record-maker.ts";
 import { withStop } from "../../terminal/stop-signal.ts";
@@ -23,20 +24,19 @@ import { producerOptions, type produceCommand } from "./produce.ts";
 import { letterChoice } from "../../records/letter-filter.ts";
 import { copyReaderWarnings } from "../../../changes/risks/copy-readers.ts";
 import { printWarnings } from "../../terminal/warnings.ts";
-import { difference, type Change, type Outcome } from "../../../changes/plan.ts";
+import { difference, type Change } from "../../../changes/plan.ts";
 import type { ConnectionOptions, ChangeOptions } from "../../command-line/common-options.ts";
 
 /** The records of a file have no place in a topic yet. */
 const PLACE_FIELDS: ReadonlySet<string> = new Set(["topic", "partition", "offset"]);
 
+type AsInProduce = Pick<Options<typeof produceCommand>, "count" | "create" | "from-line" | "lines">;
+
 /** The options of `moldau replay` that apply to a file. */
-interface ImportOptions extends ConnectionOptions, ChangeOptions, ConditionOptions {
+interface ImportOptions extends ConnectionOptions, ChangeOptions, ConditionOptions, AsInProduce {
   readonly cause: string | undefined;
-  readonly count: number | undefined;
   readonly rate: number | undefined;
-  readonly create: boolean;
   readonly compression: Options<typeof produceCommand>["compression"];
-  readonly "from-line": number | undefined;
   readonly "keep-partitions": boolean;
   readonly "new-timestamps": boolean;
 }
@@ -53,6 +53,7 @@ export async function fromFile(
     format: "ndjson",
     keepPartitions: options["keep-partitions"],
     fromLine: options["from-line"],
+    lines: parseLines(options.lines),
   };
   const count = options.count ?? Infinity;
   const position = new InputPosition();
@@ -87,34 +88,27 @@ export async function fromFile(
       if (file !== "-" && isPlainFile(file))
         await checkAhead(checkedRecords({ runs: ahead, position: at, count }, check), retention);
       const { transactionTimeoutMs: _timeout, ...how } = producerOptions(options, properties);
-      const perSecond = options.rate ?? Infinity;
-      const rate = new RateLimit(cluster.platform.clock, perSecond);
+      const rate = new RateLimit(cluster.platform.clock, options.rate ?? Infinity);
       const importing = new Import({
         topic: target,
         position,
         count,
         check,
-        howToContinue: (line) => `continue with line ${line}: --from-line ${line}`,
+        given: input,
         before: () => rate.next(stop),
       });
       return carryOut(terminal, options, {
         changes: [changeOf(target, [])],
         apply: async () => {
-          const sending = { ...WRITE_LARGE_RECORDS, ...how, checkRetention: false };
-          await importing.run(terminal, new Producer(cluster, sending), runs, stop);
+          const producer = new Producer(cluster, { ...WRITE_LARGE_RECORDS, ...how });
+          await importing.run(terminal, producer, runs, stop);
           await printWarnings(terminal, choice?.notes?.() ?? []);
-          return [outcomeOf(importing)];
+          const differences = [difference("records", null, `+${importing.sent}`)];
+          return [{ differences, error: importing.problem }];
         },
       });
     }),
   );
-}
-
-function outcomeOf({ sent, stopped, problems }: Import): Outcome {
-  const [failed] = problems.values();
-  const error = stopped ?? failed;
-  const differences = [difference("records", null, `+${sent}`)];
-  return error === undefined ? { differences } : { differences, error };
 }
 
 /** The change of a topic that gets copied records. */

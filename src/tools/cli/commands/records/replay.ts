@@ -77,6 +77,7 @@ export const replay = changeCommand({
       min: 1,
       about: "start at this line of the file, to continue a replay",
     }),
+    lines: selector({ takes: "ranges", about: "only these lines of the file, such as 2,5-9,40-" }),
     "to-file": fileName({ about: "write the records to a file; - for stdout" }),
     "keep-partitions": flag({ about: "write each record to the partition it came from" }),
     "new-timestamps": flag({ about: "use the current time instead of the records' timestamps" }),
@@ -107,7 +108,8 @@ export const replay = changeCommand({
       "--from --until --offsets --partition --uncommitted --follow --to-file",
       "--from-file",
     ),
-    refuseWithout("--from-line", "--from-file"),
+    refuseWithout("--from-line --lines", "--from-file"),
+    refuseWith("--from-line", "--lines"),
     warnWith("--follow", "--until"),
     refuseWith("--new-timestamps", "--to-file", "give it to the replay from the file"),
     warnWith(

@@ -3,6 +3,7 @@
 import { messageOf } from "../../../../common/core/errors.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
+import { isChosenLine } from "../line-ranges.ts";
 import { utf8Text } from "../record-json.ts";
 import { RecordMaker, type InputOptions, type MadeRecord } from "../record-maker.ts";
 import { csvRows, type CsvRun } from "./csv-rows.ts";
@@ -18,7 +19,7 @@ export async function* csvRecordRuns(
   chunks: AsyncIterable<Buffer>,
   name: string,
   options: InputOptions,
-  position: { line: number },
+  position: { line: number; readonly fileNumber?: number },
 ): AsyncGenerator<Iterable<MadeRecord>> {
   const { fromLine = 1, csv = {} } = options;
   let readRow: RowReader | undefined;
@@ -27,7 +28,8 @@ export async function* csvRecordRuns(
       position.line = Math.max(line, fromLine);
       try {
         if (readRow === undefined) readRow = rowReader(cells.map(decodeCell), separator, options);
-        else if (line >= fromLine) yield readRow(cells.map(decodeCell));
+        else if (line >= fromLine && isChosenLine(options.lines, line, position.fileNumber))
+          yield readRow(cells.map(decodeCell));
       } catch (thrown) {
         const remedy = thrown instanceof Problem ? thrown.remedy : undefined;
         throw usageProblem(`line ${line} of ${name}: ${messageOf(thrown)}`, remedy);
@@ -55,7 +57,7 @@ function rowReader(header: readonly string[], separator: string, options: InputO
     );
     const hasKey = keyColumn !== undefined && (cells[keyColumn.index] ?? "") !== "";
     const key = hasKey ? encodeKey?.(cells) : fixed.key;
-    return maker.encoded({ key: key ?? null, value: encodeValue(cells) });
+    return maker.record(key ?? null, encodeValue(cells), []);
   };
 }
 
