@@ -139,10 +139,6 @@ export function isErrorWithProperties(value: unknown): value is JsonObject {
   return Object.values(value).some((field) => field !== undefined && typeof field !== "function");
 }
 
-export function gettersOf(instance: object): ReadonlySet<string> {
-  return classOf(instance).getters;
-}
-
 function mapEntries(map: ReadonlyMap<unknown, unknown>): JsonObject {
   const object: Record<string, unknown> = {};
   for (const [key, value] of map) {

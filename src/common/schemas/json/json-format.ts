@@ -15,7 +15,7 @@ import { JsonDefaults } from "./json-defaults.ts";
 import { jsonOutline } from "./json-outline.ts";
 import { jsonDocument } from "./json-parser.ts";
 import { compileValidator } from "./json-validator.ts";
-import { refuseNamedGetters } from "./named-getters.ts";
+import { refuseUnwrittenFields } from "./unwritten-fields.ts";
 
 const defaults = new WeakMap<MessageSchema, JsonDefaults>();
 
@@ -49,7 +49,7 @@ export function parseJsonSchema(
       }
       const json = messageText(value);
       if (json === undefined) throw mismatch("", `${typeof value} has no JSON form`);
-      refuseNamedGetters(document.root, value);
+      refuseUnwrittenFields(document.root, value);
       // The text that is sent, so that dates and numbers are checked in the form that consumers get.
       validate ??= compileValidator(document);
       if (!validate(JSON.parse(json))) {

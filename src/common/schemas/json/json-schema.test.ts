@@ -220,7 +220,7 @@ test("a value that changes while it is read is never written in a form that the 
   }
 });
 
-test("a getter that the schema names is refused at any depth, and another getter is left out", async () => {
+test("a field of an instance that the schema names and JSON leaves out is refused at any depth", async () => {
   class User {
     readonly id = 1;
     readonly #name = "Ada";
@@ -232,6 +232,11 @@ test("a getter that the schema names is refused at any depth, and another getter
   const named = { properties: { name: text } };
   const rows = [
     [named, user, "name"],
+    [named, new TypeError("wrong"), "name"],
+    [{ properties: { cause: text } }, new Error("wrong", { cause: "full" }), "cause"],
+    [named, Object.assign(new Map(), { name: "Ada" }), "name"],
+    [{ unevaluatedProperties: named }, { first: user }, "first"],
+    [{ properties: { all: { contains: named } } }, { all: [user] }, "all"],
     [{ anyOf: [text, { $ref: "#/$defs/user" }], $defs: { user: named } }, user, "name"],
     [{ properties: { all: { items: named } } }, { all: new Set([user]) }, "all"],
     [{ additionalProperties: named }, new Map([["first", user]]), "first"],
@@ -239,9 +244,13 @@ test("a getter that the schema names is refused at any depth, and another getter
   ] as const;
   for (const [schema, value, start] of rows) {
     const parsed = await parseSchema("JSON", JSON.stringify(schema));
-    assert.throws(() => parsed.encode(value), new RegExp(`: ${start}.*no own property`));
+    assert.throws(() => parsed.encode(value), new RegExp(`: ${start}.*JSON would leave it out`));
   }
-  const outer = await parseSchema("JSON", JSON.stringify(named));
+  const outer = await parseSchema(
+    "JSON",
+    JSON.stringify({ properties: { name: text, size: text } }),
+  );
+  assert.equal(String(outer.encode(new Map([["a", 1]]))), '{"a":1}');
   assert.equal(String(outer.encode({ user })), '{"user":{"id":1}}');
 });
 
