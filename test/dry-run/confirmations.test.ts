@@ -117,6 +117,7 @@ const ROWS: readonly Row[] = [
       ...SHIFT,
       "group seek billing orders:0=1",
       "group delete-offsets billing orders",
+      ...DELETE_GROUP,
     ],
     meanwhile: commit(6),
     then: /was 4, and is now 6/,
@@ -202,10 +203,17 @@ const ROWS: readonly Row[] = [
     then: { committed: undefined },
   },
   {
+    name: "a group that was shown to skip nothing stays if it has a lag now",
+    frontEnds: DELETE_GROUP,
+    before: commit(10),
+    meanwhile: write,
+    then: /showed no loss of records/,
+  },
+  {
     name: "a group that reads another topic now stays",
     frontEnds: DELETE_GROUP,
     meanwhile: commit(0, "billing", "other"),
-    then: /other was not there/,
+    then: /other-0 was not there/,
   },
 ];
 

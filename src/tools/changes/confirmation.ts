@@ -23,18 +23,18 @@ function topicOf({ kind, name, topic }: Change & { readonly topic?: unknown }): 
 
 /** Throws if the plan that was shown cannot be applied any more, or has a new loss. `now` is the plan of the same request. */
 export function refuseOutdated(shown: Shown, now: Shown): void {
-  const present = new Map(now.changes.map((change) => [keyOf(change), change]));
-  const known = new Set(lossesOf(shown).map(withoutCounts));
-  for (const change of openChanges(shown)) {
-    const reason = conflictOf(change, present.get(keyOf(change)), known);
-    if (reason !== undefined) throw outdated(change, reason);
-  }
   for (const [name, id] of shown.topicIds ?? [])
     if ((now.topicIds?.get(name) ?? id) !== id)
       throw outdated({ kind: "topic", name }, "it was created again, and has another id.");
   const [name] = new Set(now.losingTopics).difference(new Set(shown.losingTopics));
   if (name !== undefined)
     throw outdated({ kind: "topic", name }, "it showed no loss of records, and now there is one.");
+  const present = new Map(now.changes.map((change) => [keyOf(change), change]));
+  const known = new Set(lossesOf(shown).map(withoutCounts));
+  for (const change of openChanges(shown)) {
+    const reason = conflictOf(change, present.get(keyOf(change)), known);
+    if (reason !== undefined) throw outdated(change, reason);
+  }
 }
 
 export function outdated(change: Pick<Change, "kind" | "name">, reason: string): MoldauError {

@@ -7,6 +7,7 @@ import { ownerOfRerunGroup } from "../../../libraries/client/admin/dead-letters/
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { kafkaError } from "../../../libraries/client/errors.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
+import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { captureReportOf } from "../../admin/capture-health.ts";
 import { difference, openChanges, ownSubject, UNCHANGED, type Plan } from "../plan.ts";
 import { internalTopicsOfGroup, withInternalTopics } from "./internal-topics.ts";
@@ -60,7 +61,12 @@ export async function planGroupDeletion(
       : deletionWarnings(group, withoutDeadLetterTopics(positions), logOf);
     return {
       ...change,
-      basis: Object.fromEntries(positions.map(({ topic }) => [topic, "a topic of the group"])),
+      basis: Object.fromEntries(
+        positions.map(({ topic, partition, offset }) => [
+          topicPartitionName(topic, partition),
+          String(offset),
+        ]),
+      ),
       differences: [
         difference("state", description?.state, null),
         difference("members", description?.members.length, null),
@@ -77,6 +83,10 @@ export async function planGroupDeletion(
   const plan: Plan<GroupChange> = {
     changes,
     question: `Delete ${countText(deleted.length, "group")} with all committed offsets: ${deleted.join(", ")}?`,
+    losingTopics: groups
+      .flatMap(({ positions }) => withoutDeadLetterTopics(positions))
+      .filter((position) => position.offset < (logOf(position)?.endOffset ?? 0))
+      .map(({ topic }) => topic),
     subjectsOf: ownSubject,
     apply: (open) =>
       deleteGroupsWithReruns(
