@@ -130,5 +130,5 @@ export async function confirmPlan<Answer>(
 export function PlanNotice({ plan }: { plan: ServerPlan }): JSX.Element {
   if (plan.isLoading) return <p class="muted">Checking what this changes…</p>;
   const failure = plan.problem && `The check of this change failed: ${plan.problem.message}`;
-  return <LossNotice losses={[...plan.warnings, failure]} />;
+  return <LossNotice losses={[...plan.warnings, failure, plan.problem?.remedy]} />;
 }
