@@ -23,17 +23,17 @@ async function copyCompacted(
   await cluster.until("it is compacted", () => orders.leader!.log.listing.cleanedTo === 4);
   const leader = orders.leader!;
   // A leader that fills its log serves no follower.
-  leader.isFilling = true;
+  leader.beginFill();
   await orders.start(3);
-  leader.isFilling = false;
+  leader.stopFill();
   const { log } = orders.replicaOn(3)!;
   await new Promise<void>((resolve) => {
     orders.replicaOn(3)!.onHighWatermark((offset) => offset === endOffset && resolve());
   });
-  leader.isFilling = true;
+  leader.beginFill();
   if (crash === "losePower") await log.flush();
   cluster[crash](orders.node(3));
-  leader.isFilling = false;
+  leader.stopFill();
   assert.equal(log.logEndOffset, endOffset);
 }
 

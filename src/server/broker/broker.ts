@@ -379,7 +379,8 @@ export class Broker implements BrokerParts {
       this.backup?.restores ?? (partition.isRestoring ? undefined : this.tiering?.refills);
     if (fills !== undefined) fills.update(partition);
     // A broker without backups cannot restore the log, and must not pass it on as it is.
-    else partition.isFilling = partition.isRestoring && partition.isRecovering;
+    else if (partition.isRestoring && partition.isRecovering) partition.beginFill();
+    else partition.stopFill();
     this.tiering?.update(partition);
   }
 

@@ -48,6 +48,7 @@ function arrange(scene: RestoreScene) {
         isLeader: true,
         leaderEpoch: 0,
         flushAcknowledged: () => undefined,
+        claimLoss: () => false,
       }),
     },
     transactions: { commits: { finishDecided: () => false } },

@@ -49,6 +49,7 @@ async function attempt(scene: CoordinatorScene, conditions: Conditions = {}) {
     isLeader: true,
     leaderEpoch: 0,
     flushAcknowledged: () => undefined,
+    claimLoss: () => false,
   };
   const commits = {
     finishDecided: () => !areCommitsStuck,
@@ -161,14 +162,13 @@ test("no attempt begins in the bucket of another cluster", () =>
   }));
 
 for (const [lossPoint, hasLoss] of [
-  ["next", true],
   [1, true],
   [0, false],
 ] as const) {
   test(`point 1 ${hasLoss ? "notes" : "omits"} a refill that belongs to the point "${lossPoint}"`, () =>
     CoordinatorScene.run(async (scene) => {
       const leader = new LeaderScene(scene);
-      leader.replica.lossPoint = lossPoint;
+      leader.replica.claimLoss = (sequence) => sequence === lossPoint;
       assert.equal((await leader.finish()).hasLoss, hasLoss);
     }));
 }

@@ -319,14 +319,9 @@ export class LeaderAttempt {
     return backup;
   }
 
-  /**
-   * Whether this point reports a lost disk. Exactly one point does, so that the alert survives a restart of
-   * this broker.
-   */
   #reportsRefill({ topic, partition }: LedPartition): boolean {
     const replica = this.#context.replicas.partitionOf(topic, partition);
-    if (replica?.lossPoint === "next") replica.lossPoint = this.#next.sequence;
-    return replica?.lossPoint === this.#next.sequence;
+    return replica?.claimLoss(this.#next.sequence) === true;
   }
 
   #requireLeader({ topic, topicId, partition, leaderEpoch }: LedPartition): Partition {

@@ -27,7 +27,7 @@ export class LeaderScene {
     missingKeys: [],
     timeMs: NOW_MS,
   };
-  readonly replica: { lossPoint?: number | "next" } = {};
+  readonly replica = { claimLoss: (_sequence: number): boolean => false };
   catalogue: SegmentCatalogue | undefined;
   areCommitsHeld = false;
   readonly #context: BackupContext;

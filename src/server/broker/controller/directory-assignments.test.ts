@@ -107,14 +107,14 @@ test("a full leader stays if it knows before the metadata that it is the last in
 test("a damaged replica is reported as lost until it is out, and twice when it may lead again", async () => {
   const { partition, id, after } = reporting();
   appendRecords(partition.log, [5]);
-  partition.isElectable = false;
+  partition.limitService("unelectable");
   assert.deepEqual(await after(id), [DIRECTORY_LOST]);
   // Apache Kafka's controller lets a leader add it again.
   assert.deepEqual(await after(DIRECTORY_LOST, { leader: 2 }), [DIRECTORY_LOST]);
   assert.deepEqual(await after(DIRECTORY_LOST, { leader: 2, isr: [2] }), []);
   const last = { leader: NO_LEADER, isr: [NODE] };
   assert.deepEqual(await after(DIRECTORY_LOST, last), []);
-  partition.isElectable = true;
+  partition.limitService("withdrawn");
   assert.deepEqual(await after(DIRECTORY_LOST, last), [id]);
   assert.deepEqual(await after(id, last), [id]);
 });

@@ -19,6 +19,6 @@ for (const [behaviour, followerId, fetchOffset, diverging, ...expected] of [
     const partition = new ReplicaHost().replica(leading, { records: [1, 1] });
     partition.log.damage.extendLostEnd(4);
     const isRefused = refusesForDamage(partition, { followerId, fetchOffset, diverging });
-    assert.deepEqual([isRefused, partition.stuckFollowers?.get(2)], expected);
+    assert.deepEqual([isRefused, partition.stuckOffsetOf(2)], expected);
   });
 }

@@ -26,7 +26,7 @@ export function refusesForDamage(
     typeof diverging === "object" ? Math.min(fetchOffset, diverging.endOffset) : fetchOffset;
   const lostTo = Math.max(damage.ranges.at(-1)?.toOffset ?? 0, damage.refetchTo ?? 0);
   const isRefused = isUnsure || agreedTo < lostTo;
-  if (isRefused) (partition.stuckFollowers ??= new Map()).set(followerId, agreedTo);
-  else partition.stuckFollowers?.delete(followerId);
+  if (isRefused) partition.followerStuck(followerId, agreedTo);
+  else partition.followerServed(followerId);
   return isRefused;
 }

@@ -85,7 +85,8 @@ const changes: Record<string, Event> = {
     client.catchUp();
   },
   roll: ({ partition: { log } }) => log.isOffline || log.roll(),
-  withdraw: ({ partition }) => (partition.isWithdrawn = !partition.isWithdrawn),
+  withdraw: ({ partition }) =>
+    partition.limitService(partition.isWithdrawn ? "serving" : "withdrawn"),
   unfinishedCopy: ({ partition: { log } }) =>
     log.listing.setBasis(basisAt(log, log.logEndOffset, 0)),
   noMemory: ({ leader }) => leader.parts.fetchMemory.hold(FETCH_MEMORY_BYTES),

@@ -123,9 +123,9 @@ for (const [event, expected] of [
       await sleep(clock, 100);
       if (event === "append") append();
       else {
-        partition.isWithdrawn = true;
+        partition.limitService("withdrawn");
         if (event === "close") node.broker.shareGroups.onMetadata(node.broker.metadata.image);
-        partition.isWithdrawn = event === "withdraw";
+        partition.limitService(event === "withdraw" ? "withdrawn" : "serving");
         partition.endWaits();
       }
       assert.equal(await waiting, expected);

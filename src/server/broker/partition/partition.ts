@@ -18,6 +18,7 @@ import type { Log } from "../../storage/log.ts";
 import { FollowerProgress, NOT_REPLICATED, UNKNOWN_BROKER_EPOCH } from "./follower-progress.ts";
 import { HeldFlushes } from "./held-flushes.ts";
 import type { PartitionWatcher, RepeatedFetch } from "./partition-watcher.ts";
+import type { Damage, DamagedService, FolderState, RestoreState } from "./replica-states.ts";
 import { SmallSet } from "./small-set.ts";
 import { ACKS_ALL, ACKS_NONE, WaitingAppends, type Acks } from "./waiting-appends.ts";
 import { WaitingFetches, type WaitingFetch } from "./waiting-fetches.ts";
@@ -84,24 +85,13 @@ export class Partition implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   readonly topicId: Uuid;
-  /** The state of its folder when it was opened. It is missing if the broker should have had it. */
-  folderState: "found" | "new" | "missing" = "found";
-  /** Its topic is being restored from the backup, so it serves no clients. */
-  isRestoring = false;
-  /** Set while its topic is sealed, because a restore is about to replace it. */
-  sealToken: number | undefined = undefined;
-  /** This leader is filling its log from the bucket, so it serves neither clients nor followers. */
-  isFilling = false;
-  /** Its log is damaged, and it serves no clients. */
-  isWithdrawn = false;
-  /** The remedy for the clients that its damage blocks. */
-  damageAdvice: DamageAdvice | undefined = undefined;
-  /** False while its log is damaged and another replica is to lead. Its directory is then reported as lost. */
-  isElectable = true;
-  /** The followers that this leader refuses because of its damage, each with the end of the records that both have had. */
-  stuckFollowers: Map<number, number> | undefined;
+  /** `undefined` while the replica is sound. */
+  #damage: Damage | undefined;
+  #restore: RestoreState;
+  #folderState: FolderState;
+  #sealToken: number | undefined;
   /** The sequence of the recovery point that reports the loss of this leader's disk. */
-  lossPoint: number | "next" | undefined;
+  #lossPoint: number | "next" | undefined;
   #log: Log;
   readonly #nodeId: number;
   #state: PartitionState;
@@ -137,10 +127,15 @@ export class Partition implements TopicPartition {
     readonly clock: Clock;
     /** Without them no follower can join the in-sync replicas. */
     readonly rules?: FollowerRules;
+    /** Default `found`. */
+    readonly folderState?: FolderState;
+    readonly isRestoring?: boolean;
   }) {
     this.topic = options.topic;
     this.partition = options.partition;
     this.topicId = options.topicId;
+    this.#restore = options.isRestoring === true ? "restore-waiting" : "none";
+    this.#folderState = options.folderState ?? "found";
     this.#log = options.log;
     this.#log.onChange = () => this.tellWatchers();
     this.#nodeId = options.nodeId;
@@ -270,7 +265,7 @@ export class Partition implements TopicPartition {
     if (state.leader !== this.#nodeId) this.endWaits();
     // Followers fetch again in the new epoch.
     else if (state.leaderEpoch > this.leaderEpoch) this.followerFetches.end();
-    if (state.leaderEpoch > this.leaderEpoch) this.stuckFollowers = undefined;
+    if (state.leaderEpoch > this.leaderEpoch) this.#damage?.stuckFollowers.clear();
     this.#state = state;
     this.#tellLogOfReplicas();
     // Appends may still wait for a replica that a reassignment has just removed.
@@ -298,18 +293,108 @@ export class Partition implements TopicPartition {
     this.#advance();
   }
 
+  /** Whether damage keeps it from serving clients. */
+  get isWithdrawn(): boolean {
+    return this.#damage !== undefined && this.#damage.service !== "serving";
+  }
+
+  get isElectable(): boolean {
+    return this.#damage?.service !== "unelectable";
+  }
+
+  get damageAdvice(): DamageAdvice | undefined {
+    return this.#damage?.advice;
+  }
+
+  /** The end of the records that a follower shares with this leader, if damage keeps it from fetching more. */
+  stuckOffsetOf(followerId: number): number | undefined {
+    return this.#damage?.stuckFollowers.get(followerId);
+  }
+
+  limitService(service: DamagedService): void {
+    this.#damaged().service = service;
+  }
+
+  adviseClients(advice: DamageAdvice): void {
+    this.#damaged().advice = advice;
+  }
+
+  followerStuck(followerId: number, offset: number): void {
+    this.#damaged().stuckFollowers.set(followerId, offset);
+  }
+
+  followerServed(followerId: number): void {
+    this.#damage?.stuckFollowers.delete(followerId);
+  }
+
+  #damaged(): Damage {
+    return (this.#damage ??= { service: "serving", advice: undefined, stuckFollowers: new Map() });
+  }
+
   /** The log is no longer damaged. */
   returnToService(): void {
-    this.isWithdrawn = false;
-    this.damageAdvice = undefined;
-    this.isElectable = true;
-    this.stuckFollowers = undefined;
+    this.#damage = undefined;
     this.tellWatchers();
     if (!this.isLeader) return;
     // The repair may have rebuilt the leader epochs, and appended markers.
     this.log.assignLeaderEpoch(this.leaderEpoch);
     this.followerFetches.end();
     this.#advance();
+  }
+
+  /** Whether its topic is being restored from the backup. */
+  get isRestoring(): boolean {
+    return this.#restore === "restore-filling" || this.#restore === "restore-waiting";
+  }
+
+  /** Whether this leader is filling its log from the bucket. */
+  get isFilling(): boolean {
+    return this.#restore === "restore-filling" || this.#restore === "refilling";
+  }
+
+  get folderState(): FolderState {
+    return this.#folderState;
+  }
+
+  beginFill(): void {
+    this.#restore = this.isRestoring ? "restore-filling" : "refilling";
+  }
+
+  /** The replica is not to be filled, or no longer. */
+  stopFill(): void {
+    this.#restore = this.isRestoring ? "restore-waiting" : "none";
+  }
+
+  /** The log has its records from the bucket. It `hasLoss` if they replace those of a lost disk. */
+  finishFill({ hasLoss }: { readonly hasLoss: boolean }): void {
+    this.stopFill();
+    this.#folderState = "found";
+    if (hasLoss) this.#lossPoint = "next";
+    this.startLeading();
+  }
+
+  /** The metadata no longer orders a restore of its topic. */
+  endRestore(): void {
+    this.#restore = this.isFilling ? "refilling" : "none";
+  }
+
+  /**
+   * Whether the recovery point with this sequence reports a lost disk. Only the first point that asks after a refill does, so
+   * that the alert survives a restart of this broker.
+   */
+  claimLoss(sequence: number): boolean {
+    if (this.#lossPoint === "next") this.#lossPoint = sequence;
+    return this.#lossPoint === sequence;
+  }
+
+  /** Set while its topic is sealed, because a restore is about to replace it. */
+  get sealToken(): number | undefined {
+    return this.#sealToken;
+  }
+
+  /** Applies the seal that the metadata has, or lifts the present one. */
+  updateSeal(token: number | undefined): void {
+    this.#sealToken = token;
   }
 
   /**
@@ -483,8 +568,9 @@ export class Partition implements TopicPartition {
       // Only the controller asks in an epoch without a leader, to compare the logs for an election.
       if (this.#state.leader === NO_LEADER) return ErrorCode.NONE;
     }
+    if (this.#restore === "none") return ErrorCode.NONE;
     // Nobody may take a half-restored log for the whole one, or append to it. All clients retry.
-    const isClosed = this.isFilling || (this.isRestoring && !this.hasFollower(replicaId));
+    const isClosed = this.isFilling || !this.hasFollower(replicaId);
     return isClosed ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE;
   }
 

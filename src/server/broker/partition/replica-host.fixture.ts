@@ -40,7 +40,8 @@ export interface LogOptions {
   readonly records?: readonly number[];
 }
 
-export interface ReplicaOptions extends LogOptions {
+export interface ReplicaOptions
+  extends LogOptions, Partial<Pick<Partition, "folderState" | "isRestoring">> {
   readonly rules?: FollowerRules;
   readonly highWatermark?: number;
 }
@@ -110,6 +111,8 @@ export class ReplicaHost {
       nodeId: NODE,
       state,
       clock: this.clock,
+      folderState: options.folderState ?? "found",
+      isRestoring: options.isRestoring === true,
       ...(options.rules === undefined ? {} : { rules: options.rules }),
     });
     if (partition.isLeader) partition.startLeading();

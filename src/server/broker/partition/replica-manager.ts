@@ -337,6 +337,7 @@ export class ReplicaManager {
       if (log.config !== config) log.config = config;
       // Only uploads can free a disk that has filled up during an outage of the bucket, and each of them needs events.
       log.space.usesReserve = topic.name === REMOTE_LOG_METADATA_TOPIC;
+      const absence = this.#mayHaveRecords.has(name) ? "missing" : "new";
       const partition = new Partition({
         ...topicPartition,
         topicId: topic.id,
@@ -345,17 +346,16 @@ export class ReplicaManager {
         state,
         clock,
         rules: replication,
+        folderState: found === undefined ? absence : "found",
+        isRestoring: restoreOrderOf(image, topic.name) !== undefined,
       });
-      if (found === undefined)
-        partition.folderState = this.#mayHaveRecords.has(name) ? "missing" : "new";
       if (
         partition.folderState === "missing" &&
         isDirectoryGone(logManager.directories(), assigned)
       )
         this.#emptied.add(partition);
       this.#warnOfEmptyLeader(partition);
-      partition.sealToken = sealOf(image, partition.topicId)?.token;
-      partition.isRestoring = restoreOrderOf(image, topic.name) !== undefined;
+      partition.updateSeal(sealOf(image, partition.topicId)?.token);
       if (partition.isLeader) partition.startLeading();
       const partitions = this.#topics.getOrInsertComputed(topic.name, () => []);
       partitions[index] = partition;
@@ -493,9 +493,9 @@ export class ReplicaManager {
             : "accepts no records, because a restore is about to replace it";
         this.#options.logger.info(`topic ${topic.name} ${state}`);
       }
-      partition.sealToken = sealToken;
+      partition.updateSeal(sealToken);
       if (!partition.isRestoring || restoreOrderOf(image, topic.name) !== undefined) continue;
-      partition.isRestoring = false;
+      partition.endRestore();
       this.#options.directories.update(partition);
     }
   }

@@ -71,7 +71,7 @@ export function withDeletion(remedy: string, { topic }: Partition): string {
 }
 
 /** Names no files, because a client needs no permission on the cluster to get this advice. */
-export function adviseClients(replica: Partition, isLost: boolean): DamageAdvice {
+export function adviceFor(replica: Partition, isLost: boolean): DamageAdvice {
   const remedy = isLost
     ? withDeletion(
         `The cluster cannot repair the partition. Put back the files that \`moldau cluster health\` names, or give their records up with \`${acceptCommand(replica)}\`.`,

@@ -35,7 +35,7 @@ export function factsOf(
     isActive: isActive(image, id),
     isOnline: isDirectoryOnline(image, known, id),
     standing: state.isr.includes(id) ? "in-sync" : eligible.includes(id) ? "eligible" : "behind",
-    stuckAt: partition.stuckFollowers?.get(id),
+    stuckAt: partition.stuckOffsetOf(id),
   });
   const trusted = state.isr[0] ?? eligible[0] ?? lastKnownElr[0] ?? state.replicas[0];
   const loss = lossOf(log);

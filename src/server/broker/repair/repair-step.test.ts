@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Loss } from "./loss.ts";
-import {
-  nextStep,
-  servesClients,
-  staysElectable,
-  type Peer,
-  type RepairFacts,
-} from "./repair-step.ts";
+import { nextStep, serviceAt, type Peer, type RepairFacts } from "./repair-step.ts";
 
 const middle: Loss = {
   keptTo: 10,
@@ -79,11 +73,11 @@ const rows: readonly [string, Partial<RepairFacts>, string][] = [
   ["does not offer it beside a sound replica", unled({}), "await-leader"],
   ["does not offer it while a replica is down", unled({ isOnline: false, isActive: false }), "await-leader"],
 ];
+const SERVICES = { serving: " electable serves", withdrawn: " electable", unelectable: "" };
 for (const [behaviour, change, expected] of rows) {
   test(`a damaged replica ${behaviour}`, () => {
     const facts = { ...ready, ...change };
     const step = nextStep(facts);
-    const electable = staysElectable(step, facts) ? " electable" : "";
-    assert.equal(`${step}${electable}${servesClients(step, facts) ? " serves" : ""}`, expected);
+    assert.equal(`${step}${SERVICES[serviceAt(step, facts)]}`, expected);
   });
 }

@@ -1,5 +1,6 @@
 /** Decides what a damaged replica does next. It depends on no earlier step, so a restart may come at any time. */
 import { NO_LEADER } from "../../metadata/partition-image.ts";
+import type { DamagedService } from "../partition/replica-states.ts";
 import type { Loss } from "./loss.ts";
 
 /** Another replica of the partition. */
@@ -105,15 +106,14 @@ export function possibleSuppliers({ peers, loss }: RepairFacts): Peer[] {
   return peers.filter(({ stuckAt = Infinity }) => stuckAt > (loss?.fromOffset ?? -1));
 }
 
-/** Whether the controller may elect the replica, or leave it the leader. */
-export function staysElectable(step: RepairStep, { leader, nodeId }: RepairFacts): boolean {
-  return leader === nodeId ? step !== "withdraw" : step === "offer-to-lead";
-}
-
-/** Whether clients get the sound records. */
-export function servesClients(step: RepairStep, facts: RepairFacts): boolean {
+/** Whether the controller may elect the replica or leave it the leader, and whether clients get its sound records. */
+export function serviceAt(step: RepairStep, facts: RepairFacts): DamagedService {
+  const isElectable =
+    facts.leader === facts.nodeId ? step !== "withdraw" : step === "offer-to-lead";
+  if (!isElectable) return "unelectable";
   // Another replica may know of a later end, and a consumer there would be told to go back.
-  if (facts.loss?.isEndLost === true && possibleSuppliers(facts).length > 0) return false;
+  if (facts.loss?.isEndLost === true && possibleSuppliers(facts).length > 0) return "withdrawn";
   // A replica that was elected in spite of its damage leads only to pass its records on.
-  return step === "lead-alone" || (step === "await-followers" && !facts.isLeaderRecovering);
+  const serves = step === "lead-alone" || (step === "await-followers" && !facts.isLeaderRecovering);
+  return serves ? "serving" : "withdrawn";
 }

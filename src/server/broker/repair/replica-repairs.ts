@@ -11,14 +11,13 @@ import type { ReplicaManager } from "../partition/replica-manager.ts";
 import type { BrokerPeers } from "../peers/broker-peers.ts";
 import { TurnQueue } from "../turns/turn-queue.ts";
 import { askLeader } from "./ask-leader.ts";
-import { adviseClients, describeSuppliers, detailOf, withDeletion } from "./repair-details.ts";
+import { adviceFor, describeSuppliers, detailOf, withDeletion } from "./repair-details.ts";
 import { bytesToSetAside, factsOf } from "./repair-facts.ts";
 import { withRepair, type RepairHistory } from "./repair-pauses.ts";
 import {
   nextStep,
   possibleSuppliers,
-  servesClients,
-  staysElectable,
+  serviceAt,
   type RepairFacts,
   type RepairStep,
   type Supply,
@@ -201,8 +200,7 @@ export class ReplicaRepairs {
     const facts = this.#factsOf(repair);
     if (facts === undefined) return undefined;
     const step = nextStep(facts);
-    partition.isWithdrawn = !servesClients(step, facts);
-    partition.isElectable = staysElectable(step, facts);
+    partition.limitService(serviceAt(step, facts));
     return { step, facts };
   }
 
@@ -350,7 +348,7 @@ export class ReplicaRepairs {
     const { clock, logger } = this.#options;
     const { state, detail } = this.#statusOf(repair, decided);
     const isLost = state === "unrepairable" && possibleSuppliers(decided.facts).length === 0;
-    repair.partition.damageAdvice = adviseClients(repair.partition, isLost);
+    repair.partition.adviseClients(adviceFor(repair.partition, isLost));
     if (state === "fetching" || state === "downloading" || repair.logged === detail) return;
     const needsOperator = state === "unrepairable";
     if (!needsOperator && clock.monotonicMs() - repair.announcedAtMs < REPORT_AFTER_MS) return;

@@ -99,7 +99,8 @@ test("a leader copies neither while it is being filled nor after its removal", a
     [true, 1],
     [false, 3],
   ] as const) {
-    partition.isFilling = isFilling;
+    if (isFilling) partition.beginFill();
+    else partition.stopFill();
     tiering.update(partition);
     await addSegment();
     assert.equal(stored(), expected);
@@ -187,7 +188,7 @@ for (const [role, wasWriter, leadsJournal, expected] of [
   test(`the segments of a deleted topic are removed by ${role}`, async (t) => {
     const { host, clock, tiering, partition, stored } = await setUp();
     if (!leadsJournal) t.mock.method(MetadataTopic.prototype, "ledCatalogues", () => []);
-    partition.isFilling = !wasWriter;
+    if (!wasWriter) partition.beginFill();
     tiering.update(partition);
     host.onDelta = (delta) => {
       tiering.remove(partition);

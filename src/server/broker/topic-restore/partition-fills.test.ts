@@ -12,7 +12,7 @@ import {
   leading,
   ReplicaHost,
   storedBatches,
-  type LogOptions,
+  type ReplicaOptions,
 } from "../partition/replica-host.fixture.ts";
 import { PartitionFills } from "./partition-fills.ts";
 import { hasRefillMark, writeRefillMark } from "./refill-mark.ts";
@@ -24,7 +24,7 @@ const clean = { ...unclean, leaderRecovering: false };
 const offline = { ...leading, leader: -1 };
 const halfFilled = { isMarked: true, records: [1] };
 
-interface Replica extends LogOptions, Partial<Pick<Partition, "folderState" | "isRestoring">> {
+interface Replica extends ReplicaOptions {
   readonly isMarked?: boolean;
 }
 
@@ -70,8 +70,6 @@ for (const [name, replica, states, isFilling] of rows) {
     const host = new ReplicaHost();
     const { platform, config, logger } = host;
     const partition = host.replica(offline, replica);
-    partition.folderState = replica.folderState ?? "found";
-    partition.isRestoring = replica.isRestoring === true;
     if (replica.isMarked === true)
       await host.clock.wait(writeRefillMark(platform.disk, partition.log));
     // The clock stands still from here on, so no task needs the rest of the context.
@@ -110,8 +108,8 @@ function beginFill(scene: RestoreScene) {
     nodeId: 1,
     state: unclean,
     clock: context.clock,
+    folderState: "missing",
   });
-  partition.folderState = "missing";
   const calls: string[] = [];
   const fills = new PartitionFills({ ...context, disk }, new TaskGroup(context, "filling"), {
     filled: () => calls.push("filled"),
@@ -133,8 +131,8 @@ test("a refilled leader reports its recovery until it is accepted, and its loss 
     await sleep(clock, 7 * 86_400_000 - 5000);
     assert.deepEqual(calls, ["filled", "recovered", "recovered"]);
     assert.deepEqual(
-      [partition.folderState, partition.lossPoint, partition.log.highWatermark],
-      ["found", "next", 1],
+      [partition.folderState, partition.claimLoss(2), partition.log.highWatermark],
+      ["found", true, 1],
     );
     assert.match(scene.bucket.warnings.join(), /empty disk, and continues at offset 1/);
     assert.deepEqual(fills.refills(), [{ topic: "orders", partition: 0, offset: 1 }]);

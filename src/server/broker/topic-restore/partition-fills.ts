@@ -57,8 +57,11 @@ export class PartitionFills {
     if ((isFilling || isRecovering) && fill?.leaderEpoch === leaderEpoch && fill.log === log)
       return;
     this.#stop(partition);
-    partition.isFilling = this.#needsFill(partition);
-    if (!partition.isFilling) return this.#endRefill(partition);
+    if (!this.#needsFill(partition)) {
+      partition.stopFill();
+      return this.#endRefill(partition);
+    }
+    partition.beginFill();
     this.#unmarked.delete(log);
     const task = this.#tasks.start(
       log.name,
@@ -122,10 +125,9 @@ export class PartitionFills {
       if (order === undefined) await refillPartition(this.#context, partition, signal);
       else await restorePartition(this.#context, partition, order, signal);
       checkRunning(signal);
-      if (order === undefined && partition.log.logEndOffset > 0) this.#noteRefill(partition);
-      partition.isFilling = false;
-      partition.folderState = "found";
-      partition.startLeading();
+      const hasLoss = order === undefined && partition.log.logEndOffset > 0;
+      if (hasLoss) this.#noteRefill(partition);
+      partition.finishFill({ hasLoss });
       this.#listener.filled(partition);
     }
     if (partition.isRecovering) this.#listener.reportRecovered(partition);
@@ -137,7 +139,6 @@ export class PartitionFills {
     const { clock, logger } = this.#context;
     const { name, logEndOffset: offset } = partition.log;
     this.#refilled.set(partition, { offset, atMs: clock.monotonicMs() });
-    partition.lossPoint = "next";
     logger.warn(
       `${name} was elected with an empty disk, and continues at offset ${offset} after its records in the bucket; later records are lost`,
       {
