@@ -1,7 +1,7 @@
 /** The loads in which a replica, a coordinator or a consumer works through a backlog. They need two nodes. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { valuesOf } from "../../src/libraries/client/admin/outcome.ts";
+import { valuesOf } from "../../src/libraries/client/calls/outcome.ts";
 import { connect } from "../../src/libraries/client/index.ts";
 import { committedOffsetIn, offsetFetchRequest, WireConnection } from "../wire.ts";
 import { besideKafka, type Load, type Metric } from "./load.ts";

@@ -1,6 +1,6 @@
 import { readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { valueOf } from "../../src/libraries/client/admin/outcome.ts";
+import { valueOf } from "../../src/libraries/client/calls/outcome.ts";
 import { connect } from "../../src/libraries/client/index.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import type { Broker } from "../../test/interop/broker.ts";

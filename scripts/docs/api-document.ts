@@ -19,7 +19,7 @@ const pages: readonly Page[] = [
     name: "admin",
     title: "Admin",
     about: "`kafka.admin` manages topics, groups, settings, users and the cluster.",
-    folders: ["src/libraries/client/admin"],
+    folders: ["src/libraries/client/admin", "src/libraries/client/calls"],
   },
   {
     name: "producer",

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { letterPermissions } from "../../src/libraries/client/admin/dead-letters/letter-permissions.ts";
-import type { Permission } from "../../src/libraries/client/permissions.ts";
+import type { Permission } from "../../src/libraries/client/errors/permissions.ts";
 import { memberPermissions } from "../../src/libraries/client/reading/member-permissions.ts";
 import { viewPermissions } from "../../src/libraries/live/reading.ts";
 import {

@@ -1,6 +1,6 @@
 /** `moldau/testing`: a real broker in the process of a test, with faults and a clock that the test controls. */
 import "../common/core/node-version.ts";
-import "../libraries/client/shared-classes.ts";
+import "../libraries/client/package-copies/shared-classes.ts";
 export type { AnswerOptions, ApiName, ErrorName, Faults, Which, Whom } from "./faults.ts";
 export {
   testBroker,

@@ -1,4 +1,4 @@
-import type { NewAcl } from "../libraries/client/admin/acls.ts";
+import type { NewAcl } from "../libraries/client/calls/acls.ts";
 import type { Admin } from "../libraries/client/admin/admin.ts";
 import type { Kind } from "../libraries/client/options/kind.ts";
 import { anyOf, listOf, mapOf, text, unchecked } from "../libraries/client/options/kinds.ts";

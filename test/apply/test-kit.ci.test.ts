@@ -13,7 +13,7 @@ import type { Change } from "../../src/tools/apply/change.ts";
 import { planAclCreations } from "../../src/tools/apply/plan-acls.ts";
 import { readDeclaration } from "../../src/tools/apply/read-declaration.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
-import { clientError } from "../../src/libraries/client/errors.ts";
+import { clientError } from "../../src/libraries/client/errors/errors.ts";
 import {
   createMissing,
   type CreateMissingOptions,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { clusterFacts } from "../../src/tools/admin/health/cluster-facts.ts";
 import { healthOf } from "../../src/tools/admin/health/cluster-health.ts";
-import { KafkaError } from "../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import { connect } from "../../src/libraries/client/index.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { messageOf } from "../../src/common/core/errors.ts";

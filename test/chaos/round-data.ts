@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeAclsAt } from "../../src/libraries/client/admin/acls.ts";
+import { describeAclsAt } from "../../src/libraries/client/calls/acls.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { nodeClock } from "../../src/common/platform/node/clock.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";

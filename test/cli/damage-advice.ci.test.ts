@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { connect } from "../../src/libraries/client/connect.ts";
-import { KafkaError } from "../../src/libraries/client/errors.ts";
-import { createLogger } from "../../src/libraries/client/logger.ts";
+import { KafkaError } from "../../src/libraries/client/errors/errors.ts";
+import { createLogger } from "../../src/libraries/client/diagnostics/logger.ts";
 import { ALONE, fill, flip, health, values } from "./damage.fixture.ts";
 import { Machines } from "./machines.fixture.ts";
 

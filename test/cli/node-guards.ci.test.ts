@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createTopicLike } from "../../src/tools/admin/create-topic-like.ts";
-import { ensureTopic } from "../../src/libraries/client/admin/ensure.ts";
+import { ensureTopic } from "../../src/libraries/client/calls/ensure.ts";
 import { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
 import { topic } from "../../src/libraries/client/topics/topic.ts";
 import { ApiKey } from "../../src/common/protocol/apis.ts";

@@ -6,7 +6,7 @@ import { joinShareGroup, joinStreamsGroup } from "./raw-members.fixture.ts";
 import type {
   ResetGroupOffsetsOptions,
   ResetPlace,
-} from "../../src/libraries/client/admin/reset-group-offsets.ts";
+} from "../../src/libraries/client/calls/reset-group-offsets.ts";
 import { onKafka, uniqueName } from "./target.fixture.ts";
 
 let scene: AdminScene;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { valuesOf, type Outcome } from "../../src/libraries/client/admin/outcome.ts";
+import { valuesOf, type Outcome } from "../../src/libraries/client/calls/outcome.ts";
 import { KitScene } from "./kit-scene.fixture.ts";
 
 const first = { topic: "orders", partition: 0 };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { TopicMismatch } from "../../src/libraries/client/admin/ensure.ts";
-import { KafkaError } from "../../src/libraries/client/errors.ts";
+import { TopicMismatch } from "../../src/libraries/client/calls/ensure.ts";
+import { KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import { topic } from "../../src/libraries/client/topics/topic.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";
 import { startAdmin, type AdminScene } from "./admin-scene.fixture.ts";

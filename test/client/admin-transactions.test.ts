@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { apiCall } from "../../src/common/wire/api-call.ts";
-import { throwOnError } from "../../src/libraries/client/errors.ts";
+import { throwOnError } from "../../src/libraries/client/errors/errors.ts";
 import {
   addPartitionsToTxnRequest,
   addPartitionsToTxnResponse,

@@ -7,7 +7,7 @@ import { connect } from "../../src/libraries/client/connect.ts";
 import type { ConsumerRecord } from "../../src/libraries/client/reading/consumer-record.ts";
 import { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
 import { listOffsets } from "../../src/libraries/client/consumer/positions/list-offsets.ts";
-import { isKafkaError } from "../../src/libraries/client/errors.ts";
+import { isKafkaError } from "../../src/libraries/client/errors/errors.ts";
 import { Producer } from "../../src/libraries/client/producer/producer.ts";
 import { startVirtualTarget, type Target } from "./target.fixture.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import type { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import { ErrorCode } from "../../src/common/protocol/error-code.ts";
 import { fetchRequest, fetchResponse } from "../../src/common/protocol/messages/fetch.ts";
 import { produceRequest, produceResponse } from "../../src/common/protocol/messages/produce.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { only } from "../../src/libraries/client/admin/outcome.ts";
+import { only } from "../../src/libraries/client/calls/outcome.ts";
 import type { ConsumeOptions } from "../../src/libraries/client/consumer/consumer-options.ts";
 import type { ConsumerRecord } from "../../src/libraries/client/reading/consumer-record.ts";
 import type { Consumer } from "../../src/libraries/client/consumer/consumer.ts";

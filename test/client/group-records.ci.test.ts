@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { ConsumeOptions } from "../../src/libraries/client/consumer/consumer-options.ts";
 import type { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
-import { isKafkaError } from "../../src/libraries/client/errors.ts";
+import { isKafkaError } from "../../src/libraries/client/errors/errors.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { SimRandom } from "../../src/common/platform/simulated/random.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";

@@ -3,7 +3,7 @@ import { topicPartitionName, type TopicPartition } from "../../src/common/core/t
 import { sleep } from "../../src/common/platform/waiting.ts";
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import type { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
-import { brokerError, type KafkaError } from "../../src/libraries/client/errors.ts";
+import { brokerError, type KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import { createMembership } from "../../src/libraries/client/group/create-membership.ts";
 import type {
   Membership,

@@ -12,7 +12,7 @@ import type {
   ProducerBatchTrace,
   RequestTrace,
 } from "../../src/libraries/client/diagnostics/channels.ts";
-import { KafkaError } from "../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import type { FailedRecord } from "../../src/libraries/client/producer/batches/failed-records.ts";
 import type { ProducerOptions } from "../../src/libraries/client/producer/producer-options.ts";
 import type { RawRecord } from "../../src/libraries/client/producer/records/producer-record.ts";

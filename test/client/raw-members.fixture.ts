@@ -1,6 +1,6 @@
 import { apiCall } from "../../src/common/wire/api-call.ts";
 import type { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
-import { throwOnError } from "../../src/libraries/client/errors.ts";
+import { throwOnError } from "../../src/libraries/client/errors/errors.ts";
 import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,

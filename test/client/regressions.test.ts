@@ -1,7 +1,7 @@
 // Regressions of the client that the simulator found, each test with a virtual clock.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { KafkaError } from "../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import { topic } from "../../src/libraries/client/topics/topic.ts";
 import { testBroker, type TestBroker } from "../../src/testing/test-broker.ts";
 

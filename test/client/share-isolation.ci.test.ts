@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { KafkaError } from "../../src/libraries/client/errors.ts";
+import type { KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { testBroker } from "../../src/testing/index.ts";
 import { configureShareGroup } from "./share-group.fixture.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { RecordDecodeError } from "../../src/libraries/client/reading/topic-decoder.ts";
-import { isKafkaError, type KafkaError } from "../../src/libraries/client/errors.ts";
+import { isKafkaError, type KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import type { ShareConsumer } from "../../src/libraries/client/share/share-consumer.ts";
 import { ShareRecord } from "../../src/libraries/client/share/share-record.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { byCoordinator } from "../../src/libraries/client/admin/requests/routes.ts";
+import { byCoordinator } from "../../src/libraries/client/calls/requests/routes.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { errorName } from "../../src/common/protocol/error-code.ts";
 import {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test, type TestContext } from "node:test";
 import type { Cluster } from "../../src/libraries/client/cluster/cluster.ts";
-import { clientError } from "../../src/libraries/client/errors.ts";
+import { clientError } from "../../src/libraries/client/errors/errors.ts";
 import { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
 import { TransactionalProducer } from "../../src/libraries/client/producer/transactional-producer.ts";
 import { eventually } from "../../src/common/platform/simulated/eventually.fixture.ts";

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { NewAcl } from "../../src/libraries/client/admin/acls.ts";
-import { valuesOf } from "../../src/libraries/client/admin/outcome.ts";
+import type { NewAcl } from "../../src/libraries/client/calls/acls.ts";
+import { valuesOf } from "../../src/libraries/client/calls/outcome.ts";
 import type { FlowSample } from "../../src/tools/console/shared/flow-api.ts";
 import type { TopicRows } from "../../src/tools/console/shared/topic-api.ts";
 import { hostRegistry } from "../../src/tools/host/registry-host.ts";

@@ -1,7 +1,7 @@
 /** A plan names each group that reads a topic, or says that it cannot. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { rerunGroupOf } from "../../src/libraries/client/admin/dead-letters/rerun-group.ts";
+import { rerunGroupOf } from "../../src/libraries/client/failures/rerun-group.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import { topicOwners } from "../../src/tools/admin/stream-programs/topic-owners.ts";
 import { warningsOf } from "../../src/tools/changes/plan.ts";

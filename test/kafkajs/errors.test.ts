@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import kafkajs from "kafkajs";
-import { brokerError, clientError } from "../../src/libraries/client/errors.ts";
+import { brokerError, clientError } from "../../src/libraries/client/errors/errors.ts";
 import * as errors from "../../src/libraries/kafkajs/errors/errors.ts";
 import { protocolError, translateError } from "../../src/libraries/kafkajs/errors/translate.ts";
 import { ErrorCode } from "../../src/common/protocol/error-code.ts";

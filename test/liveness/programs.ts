@@ -2,7 +2,7 @@
 import type { Platform } from "../../src/common/platform/platform.ts";
 import type { ConsumeOptions } from "../../src/libraries/client/consumer/consumer-options.ts";
 import { Kafka } from "../../src/libraries/client/kafka.ts";
-import type { LogMethods } from "../../src/libraries/client/logger.ts";
+import type { LogMethods } from "../../src/libraries/client/diagnostics/logger.ts";
 import { topic } from "../../src/libraries/client/topics/topic.ts";
 import { Kafka as DropIn, Partitioners } from "../../src/libraries/kafkajs/index.ts";
 import { sleep } from "../../src/common/platform/waiting.ts";

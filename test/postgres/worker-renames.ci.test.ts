@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { kafkaError } from "../../src/libraries/client/errors.ts";
+import { kafkaError } from "../../src/libraries/client/errors/errors.ts";
 import { Unprocessable, type Worker } from "../../src/libraries/client/index.ts";
 import { sleep } from "../../src/common/platform/waiting.ts";
 import type { OutboxWorkerOptions } from "../../src/libraries/postgres/index.ts";

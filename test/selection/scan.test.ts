@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Turns } from "../../src/common/platform/turns.ts";
-import { listLogBounds, logBounds } from "../../src/libraries/client/admin/log-positions.ts";
+import { listLogBounds, logBounds } from "../../src/libraries/client/calls/log-positions.ts";
 import { RecordDecoder } from "../../src/tools/selection/record-decoder.ts";
 import { RecordFilter } from "../../src/tools/selection/record-filter.ts";
 import {

@@ -1,5 +1,5 @@
 import process from "node:process";
-import { KafkaError } from "../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../src/libraries/client/errors/errors.ts";
 import type { Scene } from "./workloads/scene.ts";
 
 /** Limit of the virtual time of a run, far above any real one. */

@@ -19,7 +19,7 @@ export const LATER_PARTS: Readonly<Record<string, RegExp>> = {
   consuming:
     /^src\/libraries\/(?:client|kafkajs)\/(?:consumer|group|reading)\/|^src\/common\/records\/(?:legacy|wide-timestamps)\.ts$/,
   "share-groups": /^src\/libraries\/client\/(?:share|worker\/queue)\//,
-  administration: /^src\/libraries\/(?:client|kafkajs)\/admin\//,
+  administration: /^src\/libraries\/(?:client|kafkajs)\/(?:admin|calls)\//,
 };
 
 type Use = readonly [user: OutputChunk, used: OutputChunk];

@@ -1,7 +1,7 @@
 import { sharedByCopies } from "../../common/core/package-copies.ts";
 import { nodeClientPlatform } from "../../common/platform/node/client-platform.ts";
 import { clusterOptions, connectCall, type ClientPlatform } from "./cluster/cluster-options.ts";
-import { clientError, KafkaError } from "./errors.ts";
+import { clientError, KafkaError } from "./errors/errors.ts";
 import { Kafka } from "./kafka.ts";
 import type { Named, TypeOf } from "./options/kind.ts";
 import { unchecked } from "./options/kinds.ts";

@@ -1,8 +1,8 @@
 /** `moldau/client`: a client for Apache Kafka and Moldau. */
 import "../../common/core/node-version.ts";
-import "./shared-classes.ts";
+import "./package-copies/shared-classes.ts";
 export { Admin } from "./admin/admin.ts";
-export type { AclOperation } from "./admin/names/acl-operations.ts";
+export type { AclOperation } from "./calls/names/acl-operations.ts";
 export type {
   AclBinding,
   AclFilter,
@@ -10,13 +10,13 @@ export type {
   AclPermission,
   AclResourceType,
   NewAcl,
-} from "./admin/acls.ts";
+} from "./calls/acls.ts";
 export type {
   BrokerDescription,
   ClusterDescription,
   ControllerDescription,
   DescribeClusterOptions,
-} from "./admin/brokers.ts";
+} from "./calls/brokers.ts";
 export {
   ConfigResourceType,
   type ConfigEntry,
@@ -24,39 +24,39 @@ export {
   type ConfigSynonym,
   type ConfigType,
   type ConfigValue,
-} from "./admin/config-values.ts";
+} from "./calls/config-values.ts";
 export type {
   ConfigAlteration,
   ConfigChange,
   ConfigChanges,
   ConfigResource,
   DescribeConfigsOptions,
-} from "./admin/configs.ts";
+} from "./calls/configs.ts";
 export type {
   CreateDelegationTokenOptions,
   DelegationToken,
   DescribeDelegationTokensOptions,
   ExpireDelegationTokenOptions,
   RenewDelegationTokenOptions,
-} from "./admin/delegation-tokens.ts";
+} from "./calls/delegation-tokens.ts";
 export type {
   AnyGroupDescription,
   DescribeGroupsOptions,
   GroupSelector,
-} from "./admin/describe-groups.ts";
+} from "./calls/describe-groups.ts";
 export type {
   DescribeTopicsOptions,
   ListTopicsOptions,
   PartitionDescription,
   TopicDescription,
-} from "./admin/describe-topics.ts";
+} from "./calls/describe-topics.ts";
 export {
   TopicMismatch,
   type EnsuredTopic,
   type EnsureOptions,
   type TopicDifference,
-} from "./admin/ensure.ts";
-export type { FeatureDescription, Features, FeatureUpdate } from "./admin/features.ts";
+} from "./calls/ensure.ts";
+export type { FeatureDescription, Features, FeatureUpdate } from "./calls/features.ts";
 export type {
   ClassicGroupDescription,
   ClassicGroupMember,
@@ -66,7 +66,7 @@ export type {
   GroupMember,
   ShareGroupDescription,
   ShareGroupMember,
-} from "./admin/group-descriptions.ts";
+} from "./calls/group-descriptions.ts";
 export type {
   CommitReport,
   GroupOffset,
@@ -74,14 +74,14 @@ export type {
   GroupOffsetsQuery,
   OffsetAlteration,
   OneGroupOffsetsOptions,
-} from "./admin/group-offsets.ts";
-export type { GroupState, GroupType } from "./admin/names/group-types.ts";
+} from "./calls/group-offsets.ts";
+export type { GroupState, GroupType } from "./calls/names/group-types.ts";
 export type {
   GroupListing,
   ListGroupsOptions,
   MemberSelector,
   RemoveMembersOptions,
-} from "./admin/groups.ts";
+} from "./calls/groups.ts";
 export type {
   RerunCounts,
   RerunOptions,
@@ -99,7 +99,7 @@ export type {
 export type { WaitingKey } from "../../common/records/done-note.ts";
 export type { FailureNote } from "./failures/commit-note.ts";
 export type { DeadLetterWriter } from "./failures/letter-formats.ts";
-export type { GroupLag, GroupLagOptions, GroupPartitionLag } from "./admin/lag.ts";
+export type { GroupLag, GroupLagOptions, GroupPartitionLag } from "./calls/lag.ts";
 export type {
   BrokerLogDirs,
   DescribeLogDirsOptions,
@@ -111,7 +111,7 @@ export type {
   ReplicaOutcome,
   ReplicaPlace,
   ReplicaSize,
-} from "./admin/log-dirs.ts";
+} from "./calls/log-dirs.ts";
 export type {
   DeletedRecords,
   FoundOffset,
@@ -120,8 +120,8 @@ export type {
   OffsetQuery,
   PartitionRange,
   RecordsToDelete,
-} from "./admin/offsets.ts";
-export { valuesOf, type Outcome, type PartitionOutcome, type Settled } from "./admin/outcome.ts";
+} from "./calls/offsets.ts";
+export { valuesOf, type Outcome, type PartitionOutcome, type Settled } from "./calls/outcome.ts";
 export type {
   NewVoter,
   QuorumDescription,
@@ -129,7 +129,7 @@ export type {
   QuorumReplica,
   VoterKey,
   VoterOptions,
-} from "./admin/quorum.ts";
+} from "./calls/quorum.ts";
 export type {
   ClientQuotas,
   DescribeClientQuotasOptions,
@@ -137,27 +137,27 @@ export type {
   QuotaEntity,
   QuotaEntityType,
   QuotaFilter,
-} from "./admin/quotas.ts";
+} from "./calls/quotas.ts";
 export type {
   ElectedLeader,
   ElectionType,
   OngoingReassignment,
   Reassignment,
   ReassignOptions,
-} from "./admin/reassignments.ts";
+} from "./calls/reassignments.ts";
 export type {
   ResetGroupOffsetsOptions,
   ResetOffset,
   ResetPlace,
-} from "./admin/reset-group-offsets.ts";
+} from "./calls/reset-group-offsets.ts";
 export type {
   ScramAlteration,
   ScramCredential,
   ScramDeletion,
   ScramMechanism,
   ScramUpsertion,
-} from "./admin/scram-users.ts";
-export type { ShareGroupOffset, ShareOffsetAlteration } from "./admin/share-offsets.ts";
+} from "./calls/scram-users.ts";
+export type { ShareGroupOffset, ShareOffsetAlteration } from "./calls/share-offsets.ts";
 export type {
   StreamsGroupDescription,
   StreamsGroupMember,
@@ -168,7 +168,7 @@ export type {
   StreamsTaskOffset,
   StreamsTasks,
   StreamsTopology,
-} from "./admin/streams-groups.ts";
+} from "./calls/streams-groups.ts";
 export type {
   InstanceStatus,
   StreamDrops,
@@ -191,7 +191,7 @@ export type {
   NewTopic,
   TopicSelector,
   ValidateOption,
-} from "./admin/topics.ts";
+} from "./calls/topics.ts";
 export type {
   AbortTransactionSpec,
   DescribeProducersOptions,
@@ -201,7 +201,7 @@ export type {
   TransactionDescription,
   TransactionListing,
   TransactionState,
-} from "./admin/transactions.ts";
+} from "./calls/transactions.ts";
 export {
   Cluster,
   type BrokerMetadata,
@@ -245,7 +245,7 @@ export {
   type LoggerLike,
   type LogMethods,
   type NestLogger,
-} from "./logger.ts";
+} from "./diagnostics/logger.ts";
 export type { LogFields, Logger, LogLevel } from "../../common/logging/logger.ts";
 export {
   json,
@@ -293,7 +293,7 @@ export {
   type KafkaErrorCode,
   type KafkaErrorContext,
   type ProtocolErrorName,
-} from "./errors.ts";
+} from "./errors/errors.ts";
 export type {
   CommitTrace,
   ConnectionEvent,
@@ -350,9 +350,9 @@ export type {
 } from "./share/share-options.ts";
 export { ShareLease } from "./share/share-lease.ts";
 export { ShareRecord } from "./share/share-record.ts";
-export { mskIam } from "./msk-iam.ts";
+export { mskIam } from "./authentication/msk-iam.ts";
 export type { AwsCredentials, MskIamOptions } from "../../common/security/sasl/msk-iam.ts";
-export { oauthBearerOidc } from "./oauth-bearer-oidc.ts";
+export { oauthBearerOidc } from "./authentication/oauth-bearer-oidc.ts";
 export type { OidcOptions } from "../../common/security/sasl/oidc.ts";
 export type { OAuthToken, OAuthTokenSource } from "../../common/security/sasl/oauth-token.ts";
 export type {

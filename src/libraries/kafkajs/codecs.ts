@@ -1,6 +1,6 @@
 // A registered codec handles all records of its type. No sample could show that it only compresses: it may encrypt some fields.
 
-import { kafkaError } from "../client/errors.ts";
+import { kafkaError } from "../client/errors/errors.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { FetchResponse } from "../../common/protocol/messages/fetch.ts";
 import {

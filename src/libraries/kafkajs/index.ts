@@ -1,7 +1,7 @@
 // The API of kafkajs 2.2.4 on Moldau's client: the package's `moldau/kafkajs`.
 
 import "../../common/core/node-version.ts";
-import "../client/shared-network-errors.ts";
+import "../client/package-copies/shared-network-errors.ts";
 import { CompressionCodecs } from "./codecs.ts";
 import * as constants from "./constants.ts";
 import { AssignerProtocol } from "./consumer/assigners/assigner-protocol.ts";

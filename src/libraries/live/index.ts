@@ -1,5 +1,5 @@
 /** `moldau/live`: keeps the newest value of each key in a web server, and sends it to browsers as server-sent events. */
-import "../client/shared-classes.ts";
+import "../client/package-copies/shared-classes.ts";
 
 export { liveView, type LiveStatus, type LiveView, type LiveViewOptions } from "./live-view.ts";
 export {

@@ -1,4 +1,4 @@
-import { clientError, withGrant } from "../client/errors.ts";
+import { clientError, withGrant } from "../client/errors/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
 import { bytes, callback, duration, MIB } from "../client/options/kinds.ts";
 import { declareOptions, invalidArgument } from "../client/options/options.ts";

@@ -1,14 +1,14 @@
-import type { OffsetPlace } from "../client/admin/offsets.ts";
-import { valueOf } from "../client/admin/outcome.ts";
+import type { OffsetPlace } from "../client/calls/offsets.ts";
+import { valueOf } from "../client/calls/outcome.ts";
 import type { TopicMetadata } from "../client/cluster/cluster.ts";
 import type { StartPlace } from "../client/consumer/consumer-options.ts";
 import type { Consumer } from "../client/consumer/consumer.ts";
-import { brokerError, throwOnError } from "../client/errors.ts";
+import { brokerError, throwOnError } from "../client/errors/errors.ts";
 import type { Kafka } from "../client/kafka.ts";
-import { CONSUMER_NEEDS } from "../client/missing-permission.ts";
+import { CONSUMER_NEEDS } from "../client/errors/missing-permission.ts";
 import { KIB, MIB } from "../client/options/kinds.ts";
 import type { ConsumerRecord } from "../client/reading/consumer-record.ts";
-import { missingTopicRemedy } from "../client/topics/create-command.ts";
+import { missingTopicRemedy } from "../client/errors/create-command.ts";
 import type { AnyTopic } from "../client/topics/topic.ts";
 import { MoldauError } from "../../common/core/errors.ts";
 import type { TopicPartition } from "../../common/core/topic-partition.ts";
@@ -17,7 +17,7 @@ import { sleep, untilAborted } from "../../common/platform/waiting.ts";
 import type { RowDecoder } from "./row-decoder.ts";
 import { Rows, type Row } from "./rows.ts";
 import { ALL } from "./selection.ts";
-import { named, type Permission } from "../client/permissions.ts";
+import { named, type Permission } from "../client/errors/permissions.ts";
 
 const PROBE_EVERY_MS = 1_000;
 /** A probe begins this long after the viewer that has asked for it, so that further viewers share it. */

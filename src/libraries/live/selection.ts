@@ -1,5 +1,5 @@
 /** The ids of keys and selections. Equal ids mean equal rows on a page, so no two users may get the same id by accident. */
-import { clientError } from "../client/errors.ts";
+import { clientError } from "../client/errors/errors.ts";
 
 /** A key or a channel. `1` and `"1"` are different, and `1` and `1n` are the same. */
 export type LiveKey = string | number | bigint;

@@ -1,5 +1,5 @@
 /** `moldau/postgres`: an outbox, which writes events in the application's own transaction, and the capture of tables. */
-import "../client/shared-classes.ts";
+import "../client/package-copies/shared-classes.ts";
 
 export type { OutboxAdapter } from "./adapters/adapter.ts";
 export { fromDrizzle, type DrizzleDatabase, type DrizzleSql } from "./adapters/drizzle.ts";

@@ -1,6 +1,6 @@
 /** `moldau/streams`: stateful stream processing, exactly once. */
 import "../../common/core/node-version.ts";
-import "../client/shared-classes.ts";
+import "../client/package-copies/shared-classes.ts";
 import "./shared-classes.ts";
 export type { ErrorPolicy, StreamsOptions } from "./topology/options.ts";
 export { streams, type App } from "./app.ts";

@@ -7,9 +7,9 @@ import {
   type BackupResponse,
 } from "../../common/protocol/backup-request.ts";
 import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { throwOnError, type RequestContext } from "../../libraries/client/errors.ts";
-import { describeLogDirsCall } from "../../libraries/client/admin/requests/log-dirs-call.ts";
-import { brokerIds } from "../../libraries/client/admin/requests/routes.ts";
+import { throwOnError, type RequestContext } from "../../libraries/client/errors/errors.ts";
+import { describeLogDirsCall } from "../../libraries/client/calls/requests/log-dirs-call.ts";
+import { brokerIds } from "../../libraries/client/calls/requests/routes.ts";
 
 /** The settings and recovery points of the backup; `undefined` if no broker makes backups. */
 export function describeBackup(

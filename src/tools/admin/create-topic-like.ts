@@ -1,12 +1,12 @@
 import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { ConfigResourceType } from "../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../libraries/client/admin/configs.ts";
-import { describeTopics } from "../../libraries/client/admin/describe-topics.ts";
-import { only } from "../../libraries/client/admin/outcome.ts";
-import { callOptions } from "../../libraries/client/admin/requests/routes.ts";
-import { findSuspended, wantedEntries } from "../../libraries/client/admin/restored-topics.ts";
-import { createTopics } from "../../libraries/client/admin/topics.ts";
-import { targetFactorOf } from "../../libraries/client/admin/target-replicas.ts";
+import { ConfigResourceType } from "../../libraries/client/calls/config-values.ts";
+import { describeConfigs } from "../../libraries/client/calls/configs.ts";
+import { describeTopics } from "../../libraries/client/calls/describe-topics.ts";
+import { only } from "../../libraries/client/calls/outcome.ts";
+import { callOptions } from "../../libraries/client/calls/requests/routes.ts";
+import { findSuspended, wantedEntries } from "../../libraries/client/calls/restored-topics.ts";
+import { createTopics } from "../../libraries/client/calls/topics.ts";
+import { targetFactorOf } from "../../libraries/client/calls/target-replicas.ts";
 
 /**
  * Creates a topic with the same number of partitions, replication factor and settings as another one. If the target exists,

@@ -11,8 +11,8 @@ import {
 import { apiCall } from "../../common/wire/api-call.ts";
 import type { BrokerConnection, RequestOptions } from "../../common/wire/connection.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { throwOnError } from "../../libraries/client/errors.ts";
-import { describeLogDirsCall } from "../../libraries/client/admin/requests/log-dirs-call.ts";
+import { throwOnError } from "../../libraries/client/errors/errors.ts";
+import { describeLogDirsCall } from "../../libraries/client/calls/requests/log-dirs-call.ts";
 import type { StallReport } from "../../common/protocol/stall-report.ts";
 
 /** The broker reads or rewrites whole segments before it responds. */

@@ -4,9 +4,9 @@ import {
   describeAclsAt,
   type AclBinding,
   type AclFilter,
-} from "../../libraries/client/admin/acls.ts";
+} from "../../libraries/client/calls/acls.ts";
 import { aclKey } from "./names/acl-text.ts";
-import { KafkaError } from "../../libraries/client/errors.ts";
+import { KafkaError } from "../../libraries/client/errors/errors.ts";
 
 /** The id of a service account, a user or an identity pool of Confluent Cloud. */
 const RESOURCE_ID = /^User:(?:sa|u|pool)-/;

@@ -1,9 +1,9 @@
 /** The nodes of a cluster: roles, racks, directories, and how far their replicas are behind. */
 import { topicPartitionName } from "../../common/core/topic-partition.ts";
-import type { TopicDescription } from "../../libraries/client/admin/describe-topics.ts";
+import type { TopicDescription } from "../../libraries/client/calls/describe-topics.ts";
 import type { ClusterFacts } from "./health/cluster-facts.ts";
-import type { LogDir } from "../../libraries/client/admin/log-dirs.ts";
-import type { QuorumDescription } from "../../libraries/client/admin/quorum.ts";
+import type { LogDir } from "../../libraries/client/calls/log-dirs.ts";
+import type { QuorumDescription } from "../../libraries/client/calls/quorum.ts";
 
 /** A broker, a controller, or both. */
 export interface NodeDescription {

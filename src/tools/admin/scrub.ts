@@ -1,8 +1,8 @@
 import { sleep } from "../../common/platform/waiting.ts";
 import type { DamageReport } from "../../common/protocol/damage-report.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { AuthorizationError, KafkaError } from "../../libraries/client/errors.ts";
-import type { BrokerDescription } from "../../libraries/client/admin/brokers.ts";
+import { AuthorizationError, KafkaError } from "../../libraries/client/errors/errors.ts";
+import type { BrokerDescription } from "../../libraries/client/calls/brokers.ts";
 import { describeDamageAt } from "./damage.ts";
 
 const POLL_MS = 250;

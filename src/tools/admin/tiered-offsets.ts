@@ -1,11 +1,11 @@
 import { MoldauError } from "../../common/core/errors.ts";
 import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
-import type { TopicDescription } from "../../libraries/client/admin/describe-topics.ts";
+import type { TopicDescription } from "../../libraries/client/calls/describe-topics.ts";
 import {
   listOffsets,
   type FoundOffset,
   type OffsetPlace,
-} from "../../libraries/client/admin/offsets.ts";
+} from "../../libraries/client/calls/offsets.ts";
 
 /** Where the records of a tiered partition are. The counts are differences of offsets, and a figure that is unknown is null. */
 export interface PartitionTiering {

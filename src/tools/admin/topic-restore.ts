@@ -12,10 +12,10 @@ import type {
   TopicRestorePlan,
 } from "../../common/protocol/topic-restore.ts";
 import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { brokerError } from "../../libraries/client/errors.ts";
+import { brokerError } from "../../libraries/client/errors/errors.ts";
 import { requestBackup } from "./backup.ts";
-import { describeLogDirsAt } from "../../libraries/client/admin/log-dirs.ts";
-import { callOptions, everyBroker } from "../../libraries/client/admin/requests/routes.ts";
+import { describeLogDirsAt } from "../../libraries/client/calls/log-dirs.ts";
+import { callOptions, everyBroker } from "../../libraries/client/calls/requests/routes.ts";
 import {
   checkCreation,
   createRestored,

@@ -1,9 +1,9 @@
 import { keyHashOf, type WaitingKey } from "../../common/records/done-note.ts";
 import type { TopicPartition } from "../../common/core/topic-partition.ts";
-import { listGroupOffsets } from "../../libraries/client/admin/group-offsets.ts";
+import { listGroupOffsets } from "../../libraries/client/calls/group-offsets.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { readRanges } from "../../libraries/client/consumer/read-ranges.ts";
-import { isKafkaError } from "../../libraries/client/errors.ts";
+import { isKafkaError } from "../../libraries/client/errors/errors.ts";
 
 /** A commit has only the hash of a key, so each name costs a read. */
 const NAMED_MAX = 20;

@@ -1,4 +1,4 @@
-import { createAcls, deleteAcls, type AclFilter } from "../../libraries/client/admin/acls.ts";
+import { createAcls, deleteAcls, type AclFilter } from "../../libraries/client/calls/acls.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../common/core/errors.ts";
 import { refusalAt } from "./apply-problem.ts";

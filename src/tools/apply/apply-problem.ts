@@ -1,5 +1,5 @@
 import { MoldauError } from "../../common/core/errors.ts";
-import { quotedName } from "../../libraries/client/permissions.ts";
+import { quotedName } from "../../libraries/client/errors/permissions.ts";
 
 /** A mistake in a declaration. */
 export class ApplyProblem extends MoldauError {

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { type Change, type Plan, ownSubject } from "../changes/plan.ts";
-import type { AclBinding } from "../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../libraries/client/calls/acls.ts";
 import { blockedWriteWarnings } from "../changes/risks/blocked-writes.ts";
 import { assessCleanup } from "../changes/settings/cleanup-loss.ts";
 import { assessAcls } from "../changes/risks/acl-risks.ts";

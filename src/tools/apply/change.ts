@@ -1,4 +1,4 @@
-import type { AclBinding } from "../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../libraries/client/calls/acls.ts";
 import type { AclEdit } from "../changes/risks/acl-state.ts";
 import type { MinInsyncRaise } from "../changes/risks/blocked-writes.ts";
 import type { MoldauError } from "../../common/core/errors.ts";

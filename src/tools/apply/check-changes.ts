@@ -1,7 +1,7 @@
-import { describeBrokers } from "../../libraries/client/admin/brokers.ts";
-import { describeFeatures } from "../../libraries/client/admin/features.ts";
+import { describeBrokers } from "../../libraries/client/calls/brokers.ts";
+import { describeFeatures } from "../../libraries/client/calls/features.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { AuthorizationError } from "../../libraries/client/errors.ts";
+import { AuthorizationError } from "../../libraries/client/errors/errors.ts";
 import { MoldauError } from "../../common/core/errors.ts";
 import { comparableSchema } from "../../common/schemas/compare-schemas.ts";
 import { isRegistryOutage, type RegistryClient } from "../../common/schemas/registry-client.ts";

@@ -1,4 +1,4 @@
-import type { AclPatternType, AclPermission } from "../../libraries/client/admin/acls.ts";
+import type { AclPatternType, AclPermission } from "../../libraries/client/calls/acls.ts";
 import type { CompatibilityLevel } from "../../common/schemas/registry-client.ts";
 import type { ReferencedSchema, SchemaType } from "../../common/schemas/schema-format.ts";
 import type { AclOperationWord, AclResourceWord } from "../changes/input/acl.ts";

@@ -1,14 +1,14 @@
 import { basename, extname } from "node:path";
 import { Document, visit } from "yaml";
-import { describeAcls, type AclBinding } from "../../libraries/client/admin/acls.ts";
-import { describeConfigs } from "../../libraries/client/admin/configs.ts";
-import { listTopics } from "../../libraries/client/admin/describe-topics.ts";
+import { describeAcls, type AclBinding } from "../../libraries/client/calls/acls.ts";
+import { describeConfigs } from "../../libraries/client/calls/configs.ts";
+import { listTopics } from "../../libraries/client/calls/describe-topics.ts";
 import { isInternalTopic } from "../admin/names/internal-topics.ts";
-import { valuesOf } from "../../libraries/client/admin/outcome.ts";
-import { findSuspended, wantedEntries } from "../../libraries/client/admin/restored-topics.ts";
+import { valuesOf } from "../../libraries/client/calls/outcome.ts";
+import { findSuspended, wantedEntries } from "../../libraries/client/calls/restored-topics.ts";
 import { findTopicOwners } from "../admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../libraries/client/errors.ts";
+import { KafkaError } from "../../libraries/client/errors/errors.ts";
 import { batchesOf } from "./batches.ts";
 import { exportSchemas } from "./export-schemas.ts";
 import { memoryFiles } from "./memory-files.ts";
@@ -19,7 +19,7 @@ import { aclName, operationText, resourceText, aclKey } from "../admin/names/acl
 import { canMatch } from "../admin/names/resource-operations.ts";
 import { pushAll } from "../../common/core/lists.ts";
 import { InheritedSettings } from "./inherited-settings.ts";
-import { withTargets, type TargetedTopic } from "../../libraries/client/admin/target-replicas.ts";
+import { withTargets, type TargetedTopic } from "../../libraries/client/calls/target-replicas.ts";
 
 /** The files that declare a cluster as it is. */
 export interface Export {

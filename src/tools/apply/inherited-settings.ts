@@ -1,5 +1,5 @@
-import type { ConfigEntry } from "../../libraries/client/admin/config-values.ts";
-import { isSameValue } from "../../libraries/client/admin/ensure.ts";
+import type { ConfigEntry } from "../../libraries/client/calls/config-values.ts";
+import { isSameValue } from "../../libraries/client/calls/ensure.ts";
 import { nameList } from "../changes/risks/name-list.ts";
 
 /** Brokers can have these settings in other units, and then report any value as the default. */

@@ -1,8 +1,8 @@
-import type { AclBinding } from "../../libraries/client/admin/acls.ts";
-import type { ConfigEntry } from "../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../libraries/client/admin/configs.ts";
-import { describeTopics } from "../../libraries/client/admin/describe-topics.ts";
-import { describeRestored, findSuspended } from "../../libraries/client/admin/restored-topics.ts";
+import type { AclBinding } from "../../libraries/client/calls/acls.ts";
+import type { ConfigEntry } from "../../libraries/client/calls/config-values.ts";
+import { describeConfigs } from "../../libraries/client/calls/configs.ts";
+import { describeTopics } from "../../libraries/client/calls/describe-topics.ts";
+import { describeRestored, findSuspended } from "../../libraries/client/calls/restored-topics.ts";
 import { topicOwners, type TopicOwners } from "../admin/stream-programs/topic-owners.ts";
 import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../common/core/errors.ts";
@@ -13,7 +13,7 @@ import { problemAt } from "./apply-problem.ts";
 import { batchesOf } from "./batches.ts";
 import type { Declaration, DeclaredSubject, DeclaredTopic } from "./declaration.ts";
 import { listAcls } from "../admin/list-acls.ts";
-import { withTargets } from "../../libraries/client/admin/target-replicas.ts";
+import { withTargets } from "../../libraries/client/calls/target-replicas.ts";
 
 /** The cluster to change, with its schema registry if it has one. */
 export interface Target {

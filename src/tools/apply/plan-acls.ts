@@ -1,4 +1,4 @@
-import type { AclBinding } from "../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../libraries/client/calls/acls.ts";
 import type { MoldauError } from "../../common/core/errors.ts";
 import { refusalAt } from "./apply-problem.ts";
 import type { AclCreation, AclRemoval } from "./change.ts";

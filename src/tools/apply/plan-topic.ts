@@ -1,4 +1,4 @@
-import { isSameValue } from "../../libraries/client/admin/ensure.ts";
+import { isSameValue } from "../../libraries/client/calls/ensure.ts";
 import { raiseOf } from "../changes/risks/blocked-writes.ts";
 import type { MoldauError } from "../../common/core/errors.ts";
 import { nearest } from "../../common/core/nearest-name.ts";

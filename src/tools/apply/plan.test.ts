@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { AclBinding } from "../../libraries/client/admin/acls.ts";
-import type { ConfigEntry } from "../../libraries/client/admin/config-values.ts";
+import type { AclBinding } from "../../libraries/client/calls/acls.ts";
+import type { ConfigEntry } from "../../libraries/client/calls/config-values.ts";
 import { batchesOf } from "./batches.ts";
 import type { DeclaredTopic } from "./declaration.ts";
 import type { ObservedTopic } from "./observe.ts";

@@ -1,11 +1,11 @@
-import { alterConfigs } from "../../libraries/client/admin/configs.ts";
+import { alterConfigs } from "../../libraries/client/calls/configs.ts";
 import {
   createPartitions,
   createTopics,
   type CreatedTopic,
-} from "../../libraries/client/admin/topics.ts";
+} from "../../libraries/client/calls/topics.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
-import type { KafkaError } from "../../libraries/client/errors.ts";
+import type { KafkaError } from "../../libraries/client/errors/errors.ts";
 import { MIN_INSYNC } from "../changes/risks/blocked-writes.ts";
 import { batchesOf } from "./batches.ts";
 import type { TopicChange } from "./change.ts";

@@ -1,6 +1,6 @@
 /** Brokers learn of a change after the controller has confirmed it. The next plan may ask any of them, so all are awaited. */
-import type { AclBinding } from "../../libraries/client/admin/acls.ts";
-import { brokerIds } from "../../libraries/client/admin/requests/routes.ts";
+import type { AclBinding } from "../../libraries/client/calls/acls.ts";
+import { brokerIds } from "../../libraries/client/calls/requests/routes.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../common/core/errors.ts";
 import { orMissing, type SubjectVersion } from "../../common/schemas/registry-client.ts";

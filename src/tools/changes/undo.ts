@@ -4,12 +4,12 @@ import { commandFor } from "../../common/core/shell-word.ts";
 import type { DescribedPoint } from "../../common/protocol/backup-request.ts";
 import type { RegistryClient } from "../../common/schemas/registry-client.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
-import { AuthorizationError } from "../../libraries/client/errors.ts";
-import { describeTopics } from "../../libraries/client/admin/describe-topics.ts";
+import { AuthorizationError } from "../../libraries/client/errors/errors.ts";
+import { describeTopics } from "../../libraries/client/calls/describe-topics.ts";
 import { SCHEMAS_TOPIC } from "../../common/core/registered-schemas.ts";
 import { damageMessage, requestUndoPoint } from "../admin/restore/undo-point.ts";
 import { describeBackup } from "../admin/backup.ts";
-import { orUnknown } from "../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "./risks/optional-reads.ts";
 import { bucketReports, runningRestores } from "../admin/topic-restore.ts";
 

@@ -1,5 +1,5 @@
 import { Hono } from "hono";
-import { KafkaError } from "../../libraries/client/errors.ts";
+import { KafkaError } from "../../libraries/client/errors/errors.ts";
 import { moldauVersion } from "../../common/core/version.ts";
 import type { Logger } from "../../common/logging/logger.ts";
 import { configRoutes, modeRoutes } from "./config-routes.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isKafkaErrorCode, kafkaError } from "../../libraries/client/errors.ts";
+import { isKafkaErrorCode, kafkaError } from "../../libraries/client/errors/errors.ts";
 import { silentLogger } from "../../common/logging/logger.ts";
 import { IdGuard } from "./id-guard.ts";
 import { RegistryLog, type Change } from "./registry-log.ts";

@@ -1,6 +1,6 @@
-import type { TopicDescription } from "../../libraries/client/admin/describe-topics.ts";
+import type { TopicDescription } from "../../libraries/client/calls/describe-topics.ts";
 import { listOffsets, OffsetSpec } from "../../libraries/client/consumer/positions/list-offsets.ts";
-import { KafkaError, kafkaError } from "../../libraries/client/errors.ts";
+import { KafkaError, kafkaError } from "../../libraries/client/errors/errors.ts";
 import type { Kafka } from "../../libraries/client/kafka.ts";
 import { WRITE_LARGE_RECORDS } from "../../libraries/client/options/topic-limits.ts";
 import type { TransactionalProducer } from "../../libraries/client/producer/transactional-producer.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { NewTopic } from "../../libraries/client/admin/topics.ts";
+import type { NewTopic } from "../../libraries/client/calls/topics.ts";
 import { Kafka } from "../../libraries/client/kafka.ts";
 import { SCHEMAS_EPOCH_NOTE } from "../../common/core/restored-topic.ts";
 import { ZERO_UUID } from "../../common/core/uuid.ts";

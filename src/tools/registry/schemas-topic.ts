@@ -1,6 +1,6 @@
 import type { Admin } from "../../libraries/client/admin/admin.ts";
-import type { TopicDescription } from "../../libraries/client/admin/describe-topics.ts";
-import { KafkaError } from "../../libraries/client/errors.ts";
+import type { TopicDescription } from "../../libraries/client/calls/describe-topics.ts";
+import { KafkaError } from "../../libraries/client/errors/errors.ts";
 import { SCHEMAS_TOPIC } from "./registry-records.ts";
 
 /** The replicas of a new topic if the cluster has so many brokers, as in Confluent's registry. */

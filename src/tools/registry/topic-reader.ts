@@ -1,4 +1,4 @@
-import type { PartitionDescription } from "../../libraries/client/admin/describe-topics.ts";
+import type { PartitionDescription } from "../../libraries/client/calls/describe-topics.ts";
 import { askEpochEnds } from "../../libraries/client/consumer/positions/epoch-ends.ts";
 import type { Kafka } from "../../libraries/client/kafka.ts";
 import { READ_LARGE_BATCHES } from "../../libraries/client/options/topic-limits.ts";

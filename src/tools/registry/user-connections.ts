@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Hono } from "hono";
-import { unreadableTopics } from "../../libraries/client/admin/describe-topics.ts";
+import { unreadableTopics } from "../../libraries/client/calls/describe-topics.ts";
 import type { Kafka } from "../../libraries/client/kafka.ts";
 import { SCHEMAS_TOPIC } from "./registry-records.ts";
 

@@ -1,9 +1,9 @@
 /** Finds the current rows of a topic: the newest committed record of each key in each partition, unless that is a tombstone. */
 import { hash } from "node:crypto";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { describeConfigs } from "../../libraries/client/admin/configs.ts";
-import { valueOf } from "../../libraries/client/admin/outcome.ts";
-import { AuthorizationError, kafkaError } from "../../libraries/client/errors.ts";
+import { describeConfigs } from "../../libraries/client/calls/configs.ts";
+import { valueOf } from "../../libraries/client/calls/outcome.ts";
+import { AuthorizationError, kafkaError } from "../../libraries/client/errors/errors.ts";
 import type { CallOptions, Cluster } from "../../libraries/client/cluster/cluster.ts";
 import type { OffsetRange } from "../../libraries/client/consumer/read-ranges.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";

@@ -1,6 +1,6 @@
 /** Finds the records that share a key or a trace id, in several topics. */
 import { listNames } from "../../common/core/quantity-text.ts";
-import { listTopics, unreadableTopics } from "../../libraries/client/admin/describe-topics.ts";
+import { listTopics, unreadableTopics } from "../../libraries/client/calls/describe-topics.ts";
 import { isInternalTopic } from "../admin/names/internal-topics.ts";
 import { findTopicOwners } from "../admin/stream-programs/topic-owners.ts";
 import type { LogPosition } from "../../common/core/topic-partition.ts";

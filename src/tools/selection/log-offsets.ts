@@ -4,9 +4,9 @@ import {
   type LogBounds,
   type PartitionOffset,
   type PositionQuery,
-} from "../../libraries/client/admin/log-positions.ts";
-import { listOffsets, type ListOffsetsOptions } from "../../libraries/client/admin/offsets.ts";
-import { valuesOf } from "../../libraries/client/admin/outcome.ts";
+} from "../../libraries/client/calls/log-positions.ts";
+import { listOffsets, type ListOffsetsOptions } from "../../libraries/client/calls/offsets.ts";
+import { valuesOf } from "../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { readRanges } from "../../libraries/client/consumer/read-ranges.ts";
 import { MoldauError } from "../../common/core/errors.ts";

@@ -1,23 +1,23 @@
 /** The one function that finds the bounds of a range, and the notes that say what such a range lacks. */
-import { describeTopics } from "../../libraries/client/admin/describe-topics.ts";
+import { describeTopics } from "../../libraries/client/calls/describe-topics.ts";
 import {
   listLogBounds,
   logBounds,
   type LogBounds,
-} from "../../libraries/client/admin/log-positions.ts";
+} from "../../libraries/client/calls/log-positions.ts";
 import {
   nameOfPartition,
   type LogPosition,
   topicPartitionName,
   type TopicPartition,
 } from "../../common/core/topic-partition.ts";
-import { valueOf, valuesOf } from "../../libraries/client/admin/outcome.ts";
-import { PartitionIndex } from "../../libraries/client/admin/requests/partition-index.ts";
+import { valueOf, valuesOf } from "../../libraries/client/calls/outcome.ts";
+import { PartitionIndex } from "../../libraries/client/calls/requests/partition-index.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { TRANSACTION_WAIT_MS } from "../../libraries/client/consumer/fetching/transaction-wait.ts";
 import { readRanges, type OffsetRange } from "../../libraries/client/consumer/read-ranges.ts";
 import type { ReadingRules } from "../../libraries/client/consumer/state/consumer-context.ts";
-import { AuthorizationError } from "../../libraries/client/errors.ts";
+import { AuthorizationError } from "../../libraries/client/errors/errors.ts";
 import { READ_LARGE_BATCHES } from "../../libraries/client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { listNames, countText } from "../../common/core/quantity-text.ts";

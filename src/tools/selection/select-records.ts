@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { LogPosition } from "../../common/core/topic-partition.ts";
-import { PartitionIndex } from "../../libraries/client/admin/requests/partition-index.ts";
+import { PartitionIndex } from "../../libraries/client/calls/requests/partition-index.ts";
 import { startsOf } from "../../libraries/client/consumer/read-ranges.ts";
 import type { Kafka } from "../../libraries/client/kafka.ts";
 import type { TypeOf } from "../../libraries/client/options/kind.ts";

@@ -6,7 +6,7 @@ import {
   type OffsetRange,
   type RangeOptions,
 } from "../../libraries/client/consumer/read-ranges.ts";
-import { KafkaError } from "../../libraries/client/errors.ts";
+import { KafkaError } from "../../libraries/client/errors/errors.ts";
 import { MIB } from "../../libraries/client/options/kinds.ts";
 import type { ConsumerRecord } from "../../libraries/client/reading/consumer-record.ts";
 import { Turns } from "../../common/platform/turns.ts";

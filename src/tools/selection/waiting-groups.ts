@@ -1,7 +1,7 @@
-import type { PartitionOffset } from "../../libraries/client/admin/log-positions.ts";
+import type { PartitionOffset } from "../../libraries/client/calls/log-positions.ts";
 import { listNames } from "../../common/core/quantity-text.ts";
-import { listGroups } from "../../libraries/client/admin/groups.ts";
-import { groupLagOf } from "../../libraries/client/admin/lag.ts";
+import { listGroups } from "../../libraries/client/calls/groups.ts";
+import { groupLagOf } from "../../libraries/client/calls/lag.ts";
 import type { Cluster } from "../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../common/core/errors.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { readCopy } from "../../../src/server/backup/format/points.ts";
 import { planRestore } from "../../../src/server/backup/restore/restore-plan.ts";
 import { readSavedOffsets } from "../../../src/server/backup/topic-restore/saved-offsets.ts";
-import { alterGroupOffsets } from "../../../src/libraries/client/admin/group-offsets.ts";
+import { alterGroupOffsets } from "../../../src/libraries/client/calls/group-offsets.ts";
 import { withOperator } from "../topic-restore/operator.fixture.ts";
 import { CLEANER, COMPACTED, moment, restoreAt } from "./times.fixture.ts";
 

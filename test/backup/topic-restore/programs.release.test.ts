@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeRestored } from "../../../src/libraries/client/admin/restored-topics.ts";
+import { describeRestored } from "../../../src/libraries/client/calls/restored-topics.ts";
 import { streams } from "../../../src/libraries/streams/index.ts";
 import { jobs, withApplication } from "./application.fixture.ts";
 

@@ -1,4 +1,4 @@
-import { KafkaError } from "../../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../../src/libraries/client/errors/errors.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import { MoldauError } from "../../../src/common/core/errors.ts";
 import { json, topic as typedTopic } from "../../../src/index.ts";

@@ -1,7 +1,7 @@
 // The ways in which a program can consume and commit. Each commits only what it has processed.
 import type { ClientPlatform } from "../../../src/libraries/client/cluster/cluster-options.ts";
 import type { Consumer } from "../../../src/libraries/client/consumer/consumer.ts";
-import { KafkaError } from "../../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../../src/libraries/client/errors/errors.ts";
 import { Kafka } from "../../../src/libraries/client/kafka.ts";
 import * as dropIn from "../../../src/libraries/kafkajs/index.ts";
 import type { Timer } from "../../../src/common/platform/clock.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { json, RetryLater, topic } from "../../../src/index.ts";
-import { kafkaError } from "../../../src/libraries/client/errors.ts";
+import { kafkaError } from "../../../src/libraries/client/errors/errors.ts";
 import { numbers } from "../kit-scene.fixture.ts";
 import { dead, group, openShop, orders, withKeyCodec } from "../worker/shop.fixture.ts";
 import { planWorker, type Changes } from "../worker/planned-worker.fixture.ts";

@@ -5,8 +5,8 @@ import { silentLogger, type LogFields } from "../../../src/common/logging/logger
 import { RetryLater, topic } from "../../../src/index.ts";
 import { readLetterEntry } from "../../../src/libraries/client/failures/letter-headers.ts";
 import { PartitionFailures } from "../../../src/libraries/client/failures/partition-failures.ts";
-import { loggable, RecordRetries } from "../../../src/libraries/client/failures/record-retries.ts";
-import { UnreadRequest } from "../../../src/libraries/client/failures/rerun-decoder.ts";
+import { loggable, RecordRetries } from "../../../src/libraries/client/retries/record-retries.ts";
+import { UnreadRequest } from "../../../src/libraries/client/retries/rerun-decoder.ts";
 import {
   retryPolicyOf,
   type RetryOptions,

@@ -4,7 +4,7 @@ import { after, before, test } from "node:test";
 import { checkReaders } from "../../../src/tools/changes/groups/dead-letters.ts";
 import { planGroupDeletion } from "../../../src/tools/changes/groups/group-deletion.ts";
 import { applyPlan } from "../../../src/tools/changes/plan.ts";
-import { only } from "../../../src/libraries/client/admin/outcome.ts";
+import { only } from "../../../src/libraries/client/calls/outcome.ts";
 import {
   RetryLater,
   Unprocessable,

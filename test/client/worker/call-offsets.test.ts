@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Unprocessable } from "../../../src/index.ts";
-import { brokerError } from "../../../src/libraries/client/errors.ts";
+import { brokerError } from "../../../src/libraries/client/errors/errors.ts";
 import { ErrorCode } from "../../../src/common/protocol/error-code.ts";
 import { dead, forever, group, openShop, orders, withKeyCodec } from "./shop.fixture.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { describeMetadataQuorum } from "../../../src/libraries/client/admin/quorum.ts";
+import { describeMetadataQuorum } from "../../../src/libraries/client/calls/quorum.ts";
 import { Cluster } from "../../../src/libraries/client/cluster/cluster.ts";
 import { nodePlatform } from "../../../src/common/platform/node/platform.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
-import { updateFeatures } from "../../../src/libraries/client/admin/features.ts";
+import { updateFeatures } from "../../../src/libraries/client/calls/features.ts";
 import { MixedNodes } from "../mixed-nodes.ts";
 import type { PartContext, PartWithOwnBrokers } from "../part.ts";
 import { KafkaTools } from "../kafka-tools.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { connect as connectTcp, createServer, type Socket } from "node:net";
-import { describeTopics } from "../../../src/libraries/client/admin/describe-topics.ts";
-import { only } from "../../../src/libraries/client/admin/outcome.ts";
+import { describeTopics } from "../../../src/libraries/client/calls/describe-topics.ts";
+import { only } from "../../../src/libraries/client/calls/outcome.ts";
 import { connect } from "../../../src/libraries/client/connect.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import { topic } from "../../../src/libraries/client/topics/topic.ts";

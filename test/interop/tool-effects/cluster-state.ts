@@ -1,7 +1,7 @@
 /** The whole state of a cluster as lines. They leave out only what two runs cannot share: times, salts and random ids. */
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
-import { valueOf } from "../../../src/libraries/client/admin/outcome.ts";
+import { valueOf } from "../../../src/libraries/client/calls/outcome.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import { recordsOfImage } from "../../../src/server/metadata/image-writer.ts";
 import { decodeClusterRecord } from "../../../src/server/metadata/record-codec.ts";

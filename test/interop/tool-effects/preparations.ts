@@ -1,6 +1,6 @@
 /** The states with which cases begin. */
 import assert from "node:assert/strict";
-import { valueOf } from "../../../src/libraries/client/admin/outcome.ts";
+import { valueOf } from "../../../src/libraries/client/calls/outcome.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import type { CaseCluster } from "./case-cluster.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import type { AclFilter, NewAcl } from "../../../src/libraries/client/admin/acls.ts";
+import type { AclFilter, NewAcl } from "../../../src/libraries/client/calls/acls.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { uniqueName } from "../../client/target.fixture.ts";
 import { connectTo, plain } from "./logins.fixture.ts";

@@ -11,7 +11,7 @@ const source = (path: string): string =>
 const PROGRAM = `
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
-import { loggerOf } from ${source("libraries/client/logger.ts")};
+import { loggerOf } from ${source("libraries/client/diagnostics/logger.ts")};
 import { warnOfFallback } from ${source("common/core/fallback.ts")};
 import { toConsole } from ${source("common/core/standard-error.ts")};
 let count = 0;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeLogDirs } from "../../../src/libraries/client/admin/log-dirs.ts";
+import { describeLogDirs } from "../../../src/libraries/client/calls/log-dirs.ts";
 import { connect } from "../../../src/libraries/client/connect.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";

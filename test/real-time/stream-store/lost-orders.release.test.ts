@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import type { ShopState } from "../../../examples/stream-store/shop-state.ts";
-import { valuesOf } from "../../../src/libraries/client/admin/outcome.ts";
+import { valuesOf } from "../../../src/libraries/client/calls/outcome.ts";
 import { connect } from "../../../src/libraries/client/connect.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { sleep } from "../../../src/common/platform/waiting.ts";

@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { View } from "../../../examples/stream-store/measuring/summary.ts";
 import type { ShopState } from "../../../examples/stream-store/shop-state.ts";
 import type { Order } from "../../../examples/stream-store/topics.ts";
-import { valuesOf } from "../../../src/libraries/client/admin/outcome.ts";
+import { valuesOf } from "../../../src/libraries/client/calls/outcome.ts";
 import { connect } from "../../../src/libraries/client/connect.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";

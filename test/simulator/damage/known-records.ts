@@ -1,5 +1,5 @@
-import { only } from "../../../src/libraries/client/admin/outcome.ts";
-import { KafkaError } from "../../../src/libraries/client/errors.ts";
+import { only } from "../../../src/libraries/client/calls/outcome.ts";
+import { KafkaError } from "../../../src/libraries/client/errors/errors.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import type { SimRandom } from "../../../src/common/platform/simulated/random.ts";
 import { replicationFactorOf } from "../knobs/cluster-plan.ts";

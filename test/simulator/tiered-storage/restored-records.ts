@@ -1,6 +1,6 @@
 import type { RestorePlan } from "../../../src/server/backup/restore/restore-plan.ts";
 import { REMOTE_LOG_METADATA_TOPIC } from "../../../src/server/broker/metadata/internal-topics.ts";
-import { only } from "../../../src/libraries/client/admin/outcome.ts";
+import { only } from "../../../src/libraries/client/calls/outcome.ts";
 import type { Position } from "../../../src/libraries/client/consumer/consumer-options.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import type { TopicPartition } from "../../../src/common/core/topic-partition.ts";

@@ -1,5 +1,5 @@
 import type { Consumer } from "../../../src/libraries/client/consumer/consumer.ts";
-import { KafkaError } from "../../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../../src/libraries/client/errors/errors.ts";
 import type { Kafka } from "../../../src/libraries/client/kafka.ts";
 import type { SimRandom } from "../../../src/common/platform/simulated/random.ts";
 import type { Scene } from "../workloads/scene.ts";

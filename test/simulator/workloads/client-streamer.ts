@@ -1,4 +1,4 @@
-import { throwOnError, KafkaError } from "../../../src/libraries/client/errors.ts";
+import { throwOnError, KafkaError } from "../../../src/libraries/client/errors/errors.ts";
 import type { Timer } from "../../../src/common/platform/clock.ts";
 import {
   streamsGroupHeartbeatRequest,

@@ -3,7 +3,7 @@
  * of the records that remain, or the program stops and names the loss, and the remedy of its error works.
  */
 import assert from "node:assert/strict";
-import { valueOf } from "../../../src/libraries/client/admin/outcome.ts";
+import { valueOf } from "../../../src/libraries/client/calls/outcome.ts";
 import { MoldauError } from "../../../src/common/core/errors.ts";
 import { eventually } from "../../../src/common/platform/simulated/eventually.fixture.ts";
 import { SimRandom } from "../../../src/common/platform/simulated/random.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { kafkaError } from "../../../src/libraries/client/errors.ts";
+import { kafkaError } from "../../../src/libraries/client/errors/errors.ts";
 import type { ConsumerRecord } from "../../../src/libraries/client/index.ts";
 import { Purger } from "../../../src/libraries/streams/runtime/offsets/purger.ts";
 import { SourceTombstones } from "../../../src/libraries/streams/runtime/offsets/source-tombstones.ts";

@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { nodePlatform } from "../../../common/platform/node/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { Admin } from "./admin.ts";
-import { valuesOf } from "./outcome.ts";
+import { valuesOf } from "../calls/outcome.ts";
 
 const PARTITIONS = 10;
 const TOPICS_PER_GROUP = 10;

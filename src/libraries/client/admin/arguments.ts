@@ -3,7 +3,7 @@ import { kind, type AnyKind, type Kind, type Presence } from "../options/kind.ts
 import { isObject, listOf } from "../options/kinds.ts";
 import { checkArgument, invalidArgument } from "../options/options.ts";
 import { isTypedTopic, type AnyTopic } from "../topics/topic.ts";
-import { newTopic, type NewTopic } from "./topics.ts";
+import { newTopic, type NewTopic } from "../calls/topics.ts";
 
 export const typedTopic = kind<AnyTopic>("what `topic()` gives", (value, path) =>
   isTypedTopic(value)

@@ -2,7 +2,7 @@ import type { HttpCaller } from "../../../common/platform/http.ts";
 import type { Pem, TlsOptions } from "../../../common/platform/network.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import type { SaslOptions } from "../../../common/security/sasl/sasl-options.ts";
-import type { LoggerLike } from "../logger.ts";
+import type { LoggerLike } from "../diagnostics/logger.ts";
 import { kind, type Kind, type Named, type TypeOf } from "../options/kind.ts";
 import {
   anyOf,

@@ -17,7 +17,7 @@ import {
 } from "../../../common/protocol/messages/metadata.ts";
 import { SimWorld } from "../../../common/platform/simulated/platform.ts";
 import { SimRandom } from "../../../common/platform/simulated/random.ts";
-import { isRetriableError, KafkaError } from "../errors.ts";
+import { isRetriableError, KafkaError } from "../errors/errors.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import { Cluster } from "./cluster.ts";
 import { FakeBroker } from "../../../common/wire/fake-broker.fixture.ts";

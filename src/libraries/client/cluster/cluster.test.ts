@@ -13,7 +13,7 @@ import {
 } from "../../../common/protocol/messages/metadata.ts";
 import { SimWorld } from "../../../common/platform/simulated/platform.ts";
 import type { MetadataEvent } from "../diagnostics/channels.ts";
-import { brokerError, KafkaError } from "../errors.ts";
+import { brokerError, KafkaError } from "../errors/errors.ts";
 import { silentLogger } from "../../../common/logging/logger.ts";
 import { Cluster, CONNECT_PATIENCE_MS, type ClusterOptions } from "./cluster.ts";
 import { FakeBroker } from "../../../common/wire/fake-broker.fixture.ts";

@@ -19,10 +19,9 @@ import {
   kafkaErrorOf,
   throwOnError,
   refusalOf,
-} from "../errors.ts";
-import { loggerOf } from "../logger.ts";
-import { missingTopicRemedy, type TopicShape } from "../topics/create-command.ts";
-import type { AnyTopic } from "../topics/topic.ts";
+} from "../errors/errors.ts";
+import { loggerOf } from "../diagnostics/logger.ts";
+import { missingTopicRemedy, type TopicShape } from "../errors/create-command.ts";
 import { addressOf, addressText, type BrokerAddress } from "../../../common/wire/address.ts";
 import type { ApiCall } from "../../../common/wire/api-call.ts";
 import { ConnectionSecurity } from "../../../common/wire/authentication.ts";
@@ -366,7 +365,7 @@ export class Cluster {
     options: CallOptions & {
       readonly create?: boolean;
       /** The remedy for a missing topic creates it like this. */
-      readonly declared?: AnyTopic | undefined;
+      readonly declared?: TopicShape | undefined;
     } = {},
   ): Promise<TopicMetadata> {
     const known = this.#cache.freshTopic(name);

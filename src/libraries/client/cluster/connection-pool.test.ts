@@ -17,7 +17,7 @@ import { ConnectionSecurity } from "../../../common/wire/authentication.ts";
 import { FakeBroker } from "../../../common/wire/fake-broker.fixture.ts";
 import type { ConnectionEvent, RequestTrace } from "../diagnostics/channels.ts";
 import { ClientMetrics } from "../diagnostics/client-metrics.ts";
-import { isKafkaError, KafkaError } from "../errors.ts";
+import { isKafkaError, KafkaError } from "../errors/errors.ts";
 import { ConnectionPool, SHARED_CHANNEL } from "./connection-pool.ts";
 import { Deadline } from "./deadline.ts";
 

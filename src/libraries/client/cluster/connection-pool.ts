@@ -1,7 +1,7 @@
 import type { Platform } from "../../../common/platform/platform.ts";
 import { ConnectionDiagnostics } from "../diagnostics/connection-diagnostics.ts";
 import type { ClientMetrics } from "../diagnostics/client-metrics.ts";
-import { clientError, kafkaErrorOf, type KafkaError } from "../errors.ts";
+import { clientError, kafkaErrorOf, type KafkaError } from "../errors/errors.ts";
 import { addressText, type BrokerAddress } from "../../../common/wire/address.ts";
 import type { ConnectionSecurity } from "../../../common/wire/authentication.ts";
 import { backoffMs, RECONNECT_BACKOFF } from "../../../common/wire/backoff.ts";

@@ -7,7 +7,7 @@ import {
 import type { MetadataResponse } from "../../../common/protocol/messages/metadata.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { BrokerConnection, RequestOptions } from "../../../common/wire/connection.ts";
-import { clientError, throwOnError, type KafkaError } from "../errors.ts";
+import { clientError, throwOnError, type KafkaError } from "../errors/errors.ts";
 
 export const describeClusterCall = apiCall(describeClusterRequest, describeClusterResponse);
 

@@ -6,7 +6,7 @@ import {
   type FindCoordinatorResponse,
 } from "../../../common/protocol/messages/find-coordinator.ts";
 import type { ElementOf } from "../../../common/protocol/schema.ts";
-import { brokerError, throwOnError, type KafkaErrorContext } from "../errors.ts";
+import { brokerError, throwOnError, type KafkaErrorContext } from "../errors/errors.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import { Coalesced } from "./coalesced.ts";
 import type { BrokerConnection } from "../../../common/wire/connection.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimRandom } from "../../../common/platform/simulated/random.ts";
 import { SimWorld } from "../../../common/platform/simulated/platform.ts";
-import { clientError } from "../errors.ts";
+import { clientError } from "../errors/errors.ts";
 import { backoffMs, RECONNECT_BACKOFF } from "../../../common/wire/backoff.ts";
 import { Deadline } from "./deadline.ts";
 

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import type { Random } from "../../../common/platform/random.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
-import { clientError, isRetriableError, type KafkaError } from "../errors.ts";
+import { clientError, isRetriableError, type KafkaError } from "../errors/errors.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../common/wire/backoff.ts";
 import { Patience, PATIENT_TIMEOUT_MS, type RetryLimits } from "./patience.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { silentLogger } from "../../../common/logging/logger.ts";
 import { SimClock } from "../../../common/platform/simulated/clock.ts";
 import { SimRandom } from "../../../common/platform/simulated/random.ts";
-import { clientError } from "../errors.ts";
+import { clientError } from "../errors/errors.ts";
 import { Deadline } from "./deadline.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 

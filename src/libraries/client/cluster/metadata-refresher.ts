@@ -8,7 +8,7 @@ import {
 } from "../../../common/protocol/messages/metadata.ts";
 import { messageOf, MoldauError } from "../../../common/core/errors.ts";
 import type { Logger } from "../../../common/logging/logger.ts";
-import { brokerError } from "../errors.ts";
+import { brokerError } from "../errors/errors.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../common/wire/backoff.ts";
 import { requestControllers } from "./controller-metadata.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { brokerError, clientError } from "../errors.ts";
+import { brokerError, clientError } from "../errors/errors.ts";
 import { Patience } from "./patience.ts";
 
 const limits = { retries: 2, failingMs: 40_000, silentMs: 100_000 };

@@ -1,4 +1,4 @@
-import { KafkaError } from "../errors.ts";
+import { KafkaError } from "../errors/errors.ts";
 
 /**
  * In a client with {@link RetryLimits}, a call with this timeout ends when its {@link Patience} does. Its deadline passes

@@ -1,7 +1,7 @@
 import type { Cluster } from "../cluster/cluster.ts";
-import { clientError } from "../errors.ts";
-import { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
-import type { LetterListener } from "../failures/record-retries.ts";
+import { clientError } from "../errors/errors.ts";
+import { DeadLetterTopic } from "../retries/dead-letter-topic.ts";
+import type { LetterListener } from "../retries/record-retries.ts";
 import { checkDeadLetter, type RetryPolicy } from "../failures/retry-policy.ts";
 import { createMembership } from "../group/create-membership.ts";
 import type { GroupMetadata, Membership, MembershipOptions } from "../group/membership.ts";

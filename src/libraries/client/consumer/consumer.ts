@@ -1,6 +1,6 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { clientError } from "../errors.ts";
+import { clientError } from "../errors/errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../group/membership.ts";
 import {
   checkPartitions,

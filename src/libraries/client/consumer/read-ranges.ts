@@ -2,7 +2,7 @@
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
-import { clientError, KafkaError } from "../errors.ts";
+import { clientError, KafkaError } from "../errors/errors.ts";
 import { MIB } from "../options/kinds.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";

@@ -6,8 +6,7 @@ import type {
   SentRequest,
 } from "../../../common/wire/connection.ts";
 import type { WireError } from "../../../common/wire/wire-error.ts";
-import type { ConnectionHooks } from "../cluster/connection-hooks.ts";
-import { kafkaErrorOf } from "../errors.ts";
+import { kafkaErrorOf } from "../errors/errors.ts";
 import { connectionChannel, requestChannel, type RequestTrace } from "./channels.ts";
 import type { ClientMetrics } from "./client-metrics.ts";
 
@@ -15,7 +14,7 @@ export interface ConnectionDiagnosticsOptions {
   readonly clock: Clock;
   readonly clientId: string;
   readonly metrics: ClientMetrics;
-  readonly observer?: ConnectionHooks["observer"];
+  readonly observer?: Omit<RequestObserver, "sent"> | undefined;
 }
 
 /** Counts the connections and requests of one client, and publishes them to the diagnostics channels. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, beforeEach, test } from "node:test";
 import * as api from "@opentelemetry/api";
 import { Headers } from "../topics/headers.ts";
-import { brokerError } from "../errors.ts";
+import { brokerError } from "../errors/errors.ts";
 import { activeTracing, loadTracing } from "./open-telemetry.ts";
 
 /** A span that records all calls. */

@@ -2,7 +2,7 @@ import { sharedByCopies } from "../../../common/core/package-copies.ts";
 import type * as Api from "@opentelemetry/api";
 import { moldauVersion } from "../../../common/core/version.ts";
 import type { NewHeader } from "../../../common/records/build.ts";
-import { KafkaError } from "../errors.ts";
+import { KafkaError } from "../errors/errors.ts";
 
 /**
  * Creates spans by OpenTelemetry's conventions for messaging, if the program has `@opentelemetry/api` and has

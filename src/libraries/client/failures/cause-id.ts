@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { causeFrom, type Cause } from "./cause.ts";
+import { causeFrom, type Cause } from "../diagnostics/cause.ts";
 
 /** The cause of an error, with a short id that depends on nothing else. So the id stays valid while letters come and go. */
 export function identifyCause(error: Cause): Cause & { readonly id: string } {

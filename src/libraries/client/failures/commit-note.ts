@@ -5,7 +5,7 @@
  * else keeps that form. A source topic's commits have more only while a worker begins or fails.
  */
 import { isObject } from "../options/kinds.ts";
-import { asLine, CAUSE_MESSAGE_LENGTH_MAX, CAUSE_NAME_LENGTH_MAX } from "./cause.ts";
+import { asLine, CAUSE_MESSAGE_LENGTH_MAX, CAUSE_NAME_LENGTH_MAX } from "../diagnostics/cause.ts";
 
 /** The oldest record of a partition whose handler has thrown, and that is not done. */
 export interface FailureNote {

@@ -1,8 +1,8 @@
 import { countText, durationText } from "../../../common/core/quantity-text.ts";
 import { commandFor, shellWord } from "../../../common/core/shell-word.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import { createCommandFor, type TopicShape } from "../topics/create-command.ts";
-import { remedyIn } from "./cause.ts";
+import { createCommandFor, type TopicShape } from "../errors/create-command.ts";
+import { remedyIn } from "../diagnostics/cause.ts";
 import type { FailureNote } from "./commit-note.ts";
 
 const HELD_BY: Readonly<Record<NonNullable<FailureNote["heldBy"]>, string>> = {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeError } from "../../../common/logging/json-line.ts";
-import { causeFrom, causeOf } from "./cause.ts";
+import { causeFrom, causeOf } from "../diagnostics/cause.ts";
 import {
   encodeCommitNote,
   failureOfCommit,
@@ -10,7 +10,7 @@ import {
   parseCommitNote,
   type CommitNote,
 } from "./commit-note.ts";
-import { failureFacts } from "./dead-letter-topic.ts";
+import { failureFacts } from "../retries/dead-letter-topic.ts";
 import {
   canRunAgain,
   discardMarkerFor,
@@ -19,7 +19,7 @@ import {
   type EntryToWrite,
   type LetterHeader,
 } from "./letter-headers.ts";
-import { loggable } from "./record-retries.ts";
+import { loggable } from "../retries/record-retries.ts";
 
 test("an error with an unreadable property still gets a cause, a letter and a log line", () => {
   for (const property of ["name", "message", "stack", "cause", "code"]) {

@@ -1,6 +1,6 @@
 import { pushAll } from "../../../common/core/lists.ts";
 import { shareClasses } from "../../../common/core/package-copies.ts";
-import { isKafkaError } from "../errors.ts";
+import { isKafkaError } from "../errors/errors.ts";
 
 /** A date in place of a duration would otherwise stop a service for decades. */
 const AFTER_MS_MAX = 3_600_000;

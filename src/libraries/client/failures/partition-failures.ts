@@ -1,5 +1,5 @@
 import { identifyCause } from "./cause-id.ts";
-import { causeOf, type Cause } from "./cause.ts";
+import { causeOf, type Cause } from "../diagnostics/cause.ts";
 import type { CommitNote, CrashNote, FailureNote } from "./commit-note.ts";
 import { ProcessCrash, retryLaterIn } from "./handler-errors.ts";
 import type { RetryPolicy } from "./retry-policy.ts";

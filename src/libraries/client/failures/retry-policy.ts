@@ -4,7 +4,7 @@ import { kind, type Kind, type Named, type TypeOf } from "../options/kind.ts";
 import { anyOf, callback, count, wireDuration, wrongType } from "../options/kinds.ts";
 import { declareOptions, invalidArgument } from "../options/options.ts";
 import { checkTopicName, isTypedTopic, type AnyTopic } from "../topics/topic.ts";
-import { errorMessageOf } from "./cause.ts";
+import { errorMessageOf } from "../diagnostics/cause.ts";
 import { handlerErrorIn, RetryLater, Unprocessable, type ProcessCrash } from "./handler-errors.ts";
 
 const ATTEMPTS = 5;

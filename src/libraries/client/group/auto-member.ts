@@ -7,7 +7,12 @@ import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { apiCall } from "../../../common/wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Deadline } from "../cluster/deadline.ts";
-import { asKafkaError, clientError, type KafkaError, type KafkaErrorCode } from "../errors.ts";
+import {
+  asKafkaError,
+  clientError,
+  type KafkaError,
+  type KafkaErrorCode,
+} from "../errors/errors.ts";
 import { ClassicMember } from "./classic/classic-member.ts";
 import { forgetAfter } from "./coordinator.ts";
 import { consumerGroupHeartbeatCall } from "./epoch/epoch-heartbeats.ts";

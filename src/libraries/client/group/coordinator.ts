@@ -1,6 +1,6 @@
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { brokerError, KafkaError } from "../errors.ts";
+import { brokerError, KafkaError } from "../errors/errors.ts";
 
 /** Makes the next request find the coordinator of the group again. */
 export function forgetCoordinator(cluster: Cluster, group: string): void {

@@ -1,5 +1,5 @@
 import type { Cluster } from "../cluster/cluster.ts";
-import { clientError } from "../errors.ts";
+import { clientError } from "../errors/errors.ts";
 import { assignors as knownAssignors } from "./assignors/assignors.ts";
 import { AutoMember } from "./auto-member.ts";
 import { ClassicMember } from "./classic/classic-member.ts";

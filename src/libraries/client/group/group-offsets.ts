@@ -15,7 +15,7 @@ import { apiCall } from "../../../common/wire/api-call.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../common/wire/connection.ts";
 import type { Deadline } from "../cluster/deadline.ts";
-import { brokerError, KafkaError, throwOnError } from "../errors.ts";
+import { brokerError, KafkaError, throwOnError } from "../errors/errors.ts";
 import { forgetAfter, forgetCoordinator } from "./coordinator.ts";
 import type { OffsetToCommit } from "./membership.ts";
 import { namesById, offsetsOfUnknownIds, topicIds, topicsToCommit } from "./topic-ids.ts";

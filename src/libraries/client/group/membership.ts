@@ -1,7 +1,7 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Uuid } from "../../../common/core/uuid.ts";
 import type { Deadline } from "../cluster/deadline.ts";
-import type { KafkaError } from "../errors.ts";
+import type { KafkaError } from "../errors/errors.ts";
 import type { InstanceLock } from "./epoch/instance-lock.ts";
 
 /** An offset in a partition, as groups store it. */

@@ -1,7 +1,7 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { TopicMetadata } from "../cluster/cluster.ts";
-import { kafkaError } from "../errors.ts";
+import { kafkaError } from "../errors/errors.ts";
 
 /** Tests whether a whole name matches. */
 export interface TopicPattern {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { newTopic } from "../admin/topics.ts";
+import { newTopic } from "../calls/topics.ts";
 import { clusterOptions } from "../cluster/cluster-options.ts";
 import { connectOptions } from "../connect.ts";
 import { batchesOptions } from "../reading/consumer-arguments.ts";
 import { consumeOptions } from "../consumer/consumer-options.ts";
 import { workerOptions } from "../worker/worker-options.ts";
-import { isKafkaError } from "../errors.ts";
+import { isKafkaError } from "../errors/errors.ts";
 import { producerOptions } from "../producer/producer-options.ts";
 import {
   transactionalProducerOptions,

@@ -1,5 +1,5 @@
 import { nearestName } from "../../../common/core/nearest-name.ts";
-import { clientError, type KafkaError } from "../errors.ts";
+import { clientError, type KafkaError } from "../errors/errors.ts";
 import { kind, Kind, type AnyKind, type Presence, type Refusal, type TypeOf } from "./kind.ts";
 import { isObject, listed, wrongType } from "./kinds.ts";
 import { meaningOf, plainName } from "./other-names.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import type { KafkaError } from "../errors.ts";
+import type { KafkaError } from "../errors/errors.ts";
 import { json } from "../topics/codec.ts";
 import { topic } from "../topics/topic.ts";
 import type { Transaction } from "./transactions/transaction.ts";

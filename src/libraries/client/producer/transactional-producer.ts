@@ -1,7 +1,7 @@
 import type { Cluster } from "../cluster/cluster.ts";
 import { cancelled, type Deadline } from "../cluster/deadline.ts";
 import type { ProducerMetrics } from "../diagnostics/client-metrics.ts";
-import { clientError, isRetriableError, KafkaError, kafkaError } from "../errors.ts";
+import { clientError, isRetriableError, KafkaError, kafkaError } from "../errors/errors.ts";
 import { renewalLocks } from "../group/renewal-lock.ts";
 import type { Named, TypeOf } from "../options/kind.ts";
 import { abortSignal, callback, count, text, wireDuration } from "../options/kinds.ts";

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { SimWorld } from "../../../common/platform/simulated/platform.ts";
 import { SimRandom } from "../../../common/platform/simulated/random.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { KafkaError } from "../errors.ts";
+import { KafkaError } from "../errors/errors.ts";
 import { startFakeLogs, type FakeLogCluster } from "./fake-logs.fixture.ts";
 import { FakeTransactions, type CoordinatorFate } from "./fake-transactions.fixture.ts";
 import { TransactionalProducer } from "./transactional-producer.ts";

@@ -1,5 +1,5 @@
-import { rerunGroupOf } from "../admin/dead-letters/rerun-group.ts";
-import { named, prefixed, type Permission } from "../permissions.ts";
+import { rerunGroupOf } from "../failures/rerun-group.ts";
+import { named, prefixed, type Permission } from "../errors/permissions.ts";
 
 /** A worker or a share consumer. */
 export interface Member {

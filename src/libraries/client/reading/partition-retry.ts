@@ -1,6 +1,6 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { brokerError } from "../errors.ts";
+import { brokerError } from "../errors/errors.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../common/wire/backoff.ts";
 
 /** A partition whose requests are retried after a pause. */

@@ -1,5 +1,5 @@
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
-import { clientError, type KafkaError } from "../errors.ts";
+import { clientError, type KafkaError } from "../errors/errors.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import type { RecordLoop, ReadingCore } from "./reading-core.ts";
 import type { RecordDecoder } from "./topic-decoder.ts";

@@ -1,7 +1,7 @@
 import { messageOf, MoldauError } from "../../../common/core/errors.ts";
 import { utf8Text } from "../../../common/schemas/utf8.ts";
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
-import { RecordError } from "../errors.ts";
+import { RecordError } from "../errors/errors.ts";
 import { codecAt, decodeAtOf, type Codec } from "../topics/codec.ts";
 import { asRegistryRequest, isRegistryRequest } from "../topics/registry-wait.ts";
 import type { AnyTopic, HeaderShape } from "../topics/topic.ts";

@@ -1,7 +1,7 @@
 import type { ClientPlatform } from "../cluster/cluster-options.ts";
-import { clientError, type KafkaError } from "../errors.ts";
+import { clientError, type KafkaError } from "../errors/errors.ts";
 import type { Subscription } from "../group/membership.ts";
-import { missingTopicRemedy } from "../topics/create-command.ts";
+import { missingTopicRemedy } from "../errors/create-command.ts";
 import { checkTopicName, type AnyTopic, type Topic } from "../topics/topic.ts";
 import type { ConsumerRecord } from "./consumer-record.ts";
 import { TopicDecoder } from "./topic-decoder.ts";

@@ -2,9 +2,9 @@ import { messageOf } from "../../../common/core/errors.ts";
 import type { Timer } from "../../../common/platform/clock.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { Cluster, TopicMetadata } from "../cluster/cluster.ts";
-import { brokerError, isRetriableError } from "../errors.ts";
+import { brokerError, isRetriableError } from "../errors/errors.ts";
 import { retryPauseMs } from "./partition-retry.ts";
-import { CONSUMER_NEEDS } from "../missing-permission.ts";
+import { CONSUMER_NEEDS } from "../errors/missing-permission.ts";
 
 /** How long a topic may be missing from metadata until it counts as deleted. */
 export const TOPIC_MISSING_MAX_MS = 30_000;

@@ -2,7 +2,7 @@ import { messageOf } from "../../../common/core/errors.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { CompressionError } from "../../../common/records/errors.ts";
-import { kafkaError, type KafkaError } from "../errors.ts";
+import { kafkaError, type KafkaError } from "../errors/errors.ts";
 
 /** Whether a batch is intact, but exceeds `decompressedMaxBytes`. */
 export function isTooLarge(thrown: unknown): boolean {

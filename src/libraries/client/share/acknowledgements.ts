@@ -1,4 +1,4 @@
-import type { KafkaError } from "../errors.ts";
+import type { KafkaError } from "../errors/errors.ts";
 import type { SharePartition } from "./share-partition.ts";
 
 /** Types of acknowledgements in the protocol. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BatchBuilder } from "../../../common/records/build.ts";
-import { KafkaError } from "../errors.ts";
+import { KafkaError } from "../errors/errors.ts";
 import { promisesSettled } from "../../../common/platform/simulated/clock.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import { AcquiredChunk, type AcquiredRange, type Acquirer } from "./acquired-chunk.ts";

@@ -10,7 +10,7 @@ import { saveRecord } from "../reading/record-copy.ts";
 import type { TakenFrom } from "../reading/record-taker.ts";
 import type { TopicDecoder } from "../reading/topic-decoder.ts";
 import { isTooLarge, unreadableRecords } from "../reading/unreadable-records.ts";
-import type { KafkaError } from "../errors.ts";
+import type { KafkaError } from "../errors/errors.ts";
 import { AcknowledgeType, type Acknowledgement } from "./acknowledgements.ts";
 import type { LeaseSession } from "./share-lease.ts";
 import type { SharePartition } from "./share-partition.ts";

@@ -1,19 +1,19 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
-import { clientError, withGrant } from "../errors.ts";
-import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
+import { clientError, withGrant } from "../errors/errors.ts";
+import { createDeadLetterTopic } from "../retries/create-dead-letter-topic.ts";
 import {
   DeadLetterTopic,
   failureFacts,
   type LetterFacts,
   type LetterSource,
-} from "../failures/dead-letter-topic.ts";
+} from "../retries/dead-letter-topic.ts";
 import { readLetterEntry } from "../failures/letter-headers.ts";
 import type { AnyTopic } from "../topics/topic.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";
 import type { ShareCore } from "./share-core.ts";
 import type { ShareRecord } from "./share-record.ts";
-import { remedyIn } from "../failures/cause.ts";
+import { remedyIn } from "../diagnostics/cause.ts";
 
 /** The cause of a job that was moved without having run. It may be the one that kills the process, so it stays a suspect. */
 export const SUSPECT = {

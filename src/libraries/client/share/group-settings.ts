@@ -1,9 +1,9 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import { configEntryOf, resourceTypes } from "../admin/config-values.ts";
-import { alterConfigs, describeConfigsCall } from "../admin/configs.ts";
-import { valuesOf } from "../admin/outcome.ts";
+import { configEntryOf, resourceTypes } from "../calls/config-values.ts";
+import { alterConfigs, describeConfigsCall } from "../calls/configs.ts";
+import { valuesOf } from "../calls/outcome.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { AuthorizationError, clientError, kafkaError, throwOnError } from "../errors.ts";
+import { AuthorizationError, clientError, kafkaError, throwOnError } from "../errors/errors.ts";
 import type { ResolvedShareOptions, ShareStartPlace } from "./share-options.ts";
 
 const START = "share.auto.offset.reset";

@@ -1,9 +1,9 @@
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import { buildBatch } from "../../../common/records/build.ts";
-import { rerunGroupOf } from "../admin/dead-letters/rerun-group.ts";
+import { rerunGroupOf } from "../failures/rerun-group.ts";
 import { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
 import { readLetterEntry, splitLetterHeaders } from "../failures/letter-headers.ts";
-import { acceptRequest } from "../failures/rerun-decoder.ts";
+import { acceptRequest } from "../retries/rerun-decoder.ts";
 import { TopicSelection } from "../reading/topic-selection.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";

@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { brokerError, type KafkaError } from "../errors.ts";
+import { brokerError, type KafkaError } from "../errors/errors.ts";
 import { Acknowledgements, type Acknowledgement } from "./acknowledgements.ts";
 import type { Acquirer } from "./acquired-chunk.ts";
 import type { SharePartition } from "./share-partition.ts";

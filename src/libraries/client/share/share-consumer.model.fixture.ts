@@ -6,7 +6,7 @@ import { SimRandom } from "../../../common/platform/simulated/random.ts";
 import { SimWorld } from "../../../common/platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { ModelCluster } from "../consumer/model-cluster.fixture.ts";
-import { KafkaError } from "../errors.ts";
+import { KafkaError } from "../errors/errors.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import { ModelShare } from "./model-share.fixture.ts";
 import { ShareConsumer } from "./share-consumer.ts";

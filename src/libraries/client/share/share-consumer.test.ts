@@ -8,7 +8,7 @@ import { SimWorld } from "../../../common/platform/simulated/platform.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { ModelCluster } from "../consumer/model-cluster.fixture.ts";
 import type { ModelLog } from "../consumer/model-log.fixture.ts";
-import { isKafkaError, type KafkaError } from "../errors.ts";
+import { isKafkaError, type KafkaError } from "../errors/errors.ts";
 import { ModelShare } from "./model-share.fixture.ts";
 import { ShareConsumer } from "./share-consumer.ts";
 import type { ShareOptions } from "./share-options.ts";

@@ -13,7 +13,7 @@ import { CLOSE_DRAIN_MS } from "../reading/reading-core.ts";
 import { callInSpan, isThenable } from "../reading/record-work.ts";
 import type { LoopOwner } from "../reading/record-taker.ts";
 import { asDecoded, type TopicLike } from "../reading/topic-selection.ts";
-import { clientError, withGrant } from "../errors.ts";
+import { clientError, withGrant } from "../errors/errors.ts";
 import type { Topic } from "../topics/topic.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import type { AcquiredChunk } from "./acquired-chunk.ts";

@@ -8,9 +8,9 @@ import { ReadingCore } from "../reading/reading-core.ts";
 import { TopicSelection, type TopicsToRead } from "../reading/topic-selection.ts";
 import { TopicTracker } from "../reading/topic-tracker.ts";
 import type { ConsumerMetrics } from "../diagnostics/client-metrics.ts";
-import { clientError, withGrant, type KafkaError } from "../errors.ts";
+import { clientError, withGrant, type KafkaError } from "../errors/errors.ts";
 import { checkDeadLetter } from "../failures/retry-policy.ts";
-import { EventSubscribers } from "../event-subscribers.ts";
+import { EventSubscribers } from "../reading/event-subscribers.ts";
 import { EpochMember } from "../group/epoch/epoch-member.ts";
 import type { GivenPartition, MembershipListener, MembershipOptions } from "../group/membership.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
@@ -29,7 +29,7 @@ import {
 import { SharePace } from "./share-pace.ts";
 import { SharePartition } from "./share-partition.ts";
 import type { ShareRecord } from "./share-record.ts";
-import type { Permission } from "../permissions.ts";
+import type { Permission } from "../errors/permissions.ts";
 import { memberPermissions } from "../reading/member-permissions.ts";
 
 /** An acknowledgement that the group refused. The records are delivered again, unless they were accepted before. */

@@ -1,7 +1,7 @@
 import { messageOf } from "../../../common/core/errors.ts";
-import { DeadLetterTopic } from "../failures/dead-letter-topic.ts";
+import { DeadLetterTopic } from "../retries/dead-letter-topic.ts";
 import { retryLaterIn } from "../failures/handler-errors.ts";
-import type { LetterListener } from "../failures/record-retries.ts";
+import type { LetterListener } from "../retries/record-retries.ts";
 import { RecordDecoding } from "../reading/record-decoding.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";

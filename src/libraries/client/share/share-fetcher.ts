@@ -18,7 +18,7 @@ import {
   throwOnError,
   type KafkaError,
   type KafkaErrorContext,
-} from "../errors.ts";
+} from "../errors/errors.ts";
 import { halvesOf, isRenewal, type PartitionAcknowledgements } from "./acknowledgements.ts";
 import { AcquiredChunk, type JobListener } from "./acquired-chunk.ts";
 import type { GroupSettings } from "./group-settings.ts";

@@ -1,4 +1,4 @@
-import { kafkaError, type KafkaError } from "../errors.ts";
+import { kafkaError, type KafkaError } from "../errors/errors.ts";
 import { ConsumerRecord, type RecordOrigin, type RecordPlace } from "../reading/consumer-record.ts";
 import { AcknowledgeType } from "./acknowledgements.ts";
 import { ShareLease, type LeaseSession } from "./share-lease.ts";

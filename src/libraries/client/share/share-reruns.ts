@@ -1,15 +1,15 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { rerunGroupOf } from "../admin/dead-letters/rerun-group.ts";
-import { unreadableTopics } from "../admin/describe-topics.ts";
-import { groupLagOf } from "../admin/lag.ts";
+import { rerunGroupOf } from "../failures/rerun-group.ts";
+import { unreadableTopics } from "../calls/describe-topics.ts";
+import { groupLagOf } from "../calls/lag.ts";
 import type { Deadline } from "../cluster/deadline.ts";
-import { AuthorizationError, brokerError, isKafkaError, kafkaError } from "../errors.ts";
+import { AuthorizationError, brokerError, isKafkaError, kafkaError } from "../errors/errors.ts";
 import type { FailedJobs } from "./failed-jobs.ts";
 import { RerunReader } from "./rerun-reader.ts";
 import type { ShareCore } from "./share-core.ts";
-import { CONSUMER_NEEDS } from "../missing-permission.ts";
-import { grantRemedy } from "../permissions.ts";
+import { CONSUMER_NEEDS } from "../errors/missing-permission.ts";
+import { grantRemedy } from "../errors/permissions.ts";
 
 const RESTART_MS = 30_000;
 /** How long a member that leaves tries to get past its letters, and how often it asks. */

@@ -1,7 +1,7 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { SchemaType } from "../../../common/schemas/schema-format.ts";
-import { clientError, type KafkaError } from "../errors.ts";
+import { clientError, type KafkaError } from "../errors/errors.ts";
 
 /** The option `schema` of a codec, as a registry takes it. */
 export interface GivenSchema {

@@ -1,9 +1,9 @@
 import { commandFor } from "../../../common/core/shell-word.ts";
-import { describeGroups } from "../admin/describe-groups.ts";
-import { commitsOf } from "../admin/dead-letters/letter-topics.ts";
-import { listGroupOffsets } from "../admin/group-offsets.ts";
-import { listGroups } from "../admin/groups.ts";
-import { logBounds } from "../admin/log-positions.ts";
+import { describeGroups } from "../calls/describe-groups.ts";
+import { commitsOf } from "../calls/letter-topics.ts";
+import { listGroupOffsets } from "../calls/group-offsets.ts";
+import { listGroups } from "../calls/groups.ts";
+import { logBounds } from "../calls/log-positions.ts";
 import type { CallOptions } from "../cluster/cluster.ts";
 import type { ConsumerCore } from "../consumer/core/consumer-core.ts";
 

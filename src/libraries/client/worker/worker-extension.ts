@@ -1,5 +1,5 @@
 import type { ReadingRules } from "../consumer/state/consumer-context.ts";
-import type { Permission } from "../permissions.ts";
+import type { Permission } from "../errors/permissions.ts";
 import type { Around } from "./engine/call.ts";
 
 /** What a library above the client, such as the outbox, adds to a worker. */

@@ -1,8 +1,8 @@
 import { Semaphore } from "../../../common/core/semaphore.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { isRerun } from "../failures/dead-letter-topic.ts";
-import { loggable, type WrittenLetter } from "../failures/record-retries.ts";
-import { asFirstDelivered } from "../failures/rerun-decoder.ts";
+import { isRerun } from "../retries/dead-letter-topic.ts";
+import { loggable, type WrittenLetter } from "../retries/record-retries.ts";
+import { asFirstDelivered } from "../retries/rerun-decoder.ts";
 import type { ConsumerRecord } from "../reading/consumer-record.ts";
 import { copyRecord } from "../reading/record-copy.ts";
 import { RecordDecodeError } from "../reading/topic-decoder.ts";

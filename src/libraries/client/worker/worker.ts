@@ -1,13 +1,13 @@
 import { sleep } from "../../../common/platform/waiting.ts";
 import { backoffMs } from "../../../common/wire/backoff.ts";
-import { checkRetention } from "../admin/declared-retention.ts";
-import { TopicMismatch } from "../admin/ensure.ts";
+import { checkRetention } from "../calls/declared-retention.ts";
+import { TopicMismatch } from "../calls/ensure.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { ConsumerParts } from "../consumer/consumer-session.ts";
 import { Gauges } from "../diagnostics/gauges.ts";
-import { isKafkaError, isRetriableError, withGrant } from "../errors.ts";
-import { createDeadLetterTopic } from "../failures/create-dead-letter-topic.ts";
-import { loggable, RecordRetries, type LetterListener } from "../failures/record-retries.ts";
+import { isKafkaError, isRetriableError, withGrant } from "../errors/errors.ts";
+import { createDeadLetterTopic } from "../retries/create-dead-letter-topic.ts";
+import { loggable, RecordRetries, type LetterListener } from "../retries/record-retries.ts";
 import { consumerCloseOptions, type ConsumerCloseOptions } from "../reading/consumer-arguments.ts";
 import type { TopicsToRead } from "../reading/topic-selection.ts";
 import type { AnyTopic } from "../topics/topic.ts";
@@ -24,7 +24,7 @@ import { WorkerLetters } from "./worker-letters.ts";
 import { workerSettingsOf, type WorkerOptions, type WorkerSettings } from "./worker-options.ts";
 import type { WorkerStatus } from "./worker-status.ts";
 import { nameOf } from "../failures/retry-policy.ts";
-import type { Permission } from "../permissions.ts";
+import type { Permission } from "../errors/permissions.ts";
 import { memberPermissions } from "../reading/member-permissions.ts";
 
 /** How long a stop waits for calls, and then for the brokers. Kubernetes kills a pod after 30 seconds. */

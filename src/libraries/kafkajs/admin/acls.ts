@@ -1,6 +1,6 @@
 // kafkajs takes and returns the numbers of Kafka's protocol, where the client's own functions have names.
 
-import { createAclsCall, deleteAclsCall, describeAclsCall } from "../../client/admin/acls.ts";
+import { createAclsCall, deleteAclsCall, describeAclsCall } from "../../client/calls/acls.ts";
 import {
   AclOperationTypes,
   AclPermissionTypes,

@@ -1,8 +1,8 @@
-import { askController } from "../../client/admin/requests/routes.ts";
-import { isTransient } from "../../client/admin/requests/settle.ts";
+import { askController } from "../../client/calls/requests/routes.ts";
+import { isTransient } from "../../client/calls/requests/settle.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Deadline } from "../../client/cluster/deadline.ts";
-import { throwOnError, type KafkaError } from "../../client/errors.ts";
+import { throwOnError, type KafkaError } from "../../client/errors/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { Fields, InputOf, Message, ValueOf } from "../../../common/protocol/schema.ts";
 import type { ApiCall } from "../../../common/wire/api-call.ts";

@@ -1,7 +1,7 @@
-import { valueOf } from "../../client/admin/outcome.ts";
-import { brokerIds, byBroker } from "../../client/admin/requests/routes.ts";
-import { describeConfigsCall } from "../../client/admin/configs.ts";
-import { resultOf } from "../../client/admin/requests/settle.ts";
+import { valueOf } from "../../client/calls/outcome.ts";
+import { brokerIds, byBroker } from "../../client/calls/requests/routes.ts";
+import { describeConfigsCall } from "../../client/calls/configs.ts";
+import { resultOf } from "../../client/calls/requests/settle.ts";
 import {
   alterConfigsRequest,
   alterConfigsResponse,

@@ -1,7 +1,7 @@
-import { alterGroupOffsets } from "../../client/admin/group-offsets.ts";
-import { valueOf, valuesOf } from "../../client/admin/outcome.ts";
-import { byCoordinator, callOptions } from "../../client/admin/requests/routes.ts";
-import { resultOf } from "../../client/admin/requests/settle.ts";
+import { alterGroupOffsets } from "../../client/calls/group-offsets.ts";
+import { valueOf, valuesOf } from "../../client/calls/outcome.ts";
+import { byCoordinator, callOptions } from "../../client/calls/requests/routes.ts";
+import { resultOf } from "../../client/calls/requests/settle.ts";
 import { ListOffsetsTimestamp } from "../../../common/protocol/constants.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {

@@ -1,8 +1,8 @@
-import * as client from "../../client/admin/groups.ts";
-import { valueOf } from "../../client/admin/outcome.ts";
-import { brokerIds, byCoordinator, callOptions } from "../../client/admin/requests/routes.ts";
-import { resultOf } from "../../client/admin/requests/settle.ts";
-import { KafkaError } from "../../client/errors.ts";
+import * as client from "../../client/calls/groups.ts";
+import { valueOf } from "../../client/calls/outcome.ts";
+import { brokerIds, byCoordinator, callOptions } from "../../client/calls/requests/routes.ts";
+import { resultOf } from "../../client/calls/requests/settle.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   describeGroupsRequest,

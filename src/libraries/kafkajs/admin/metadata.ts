@@ -1,6 +1,6 @@
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import type { TopicMetadata } from "../../client/cluster/cluster.ts";
-import { throwOnError } from "../../client/errors.ts";
+import { throwOnError } from "../../client/errors/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { protocolError } from "../errors/translate.ts";
 import { toPartitionMetadata } from "../partition-metadata.ts";

@@ -1,4 +1,4 @@
-import { alterReassignmentsCall, listReassignmentsCall } from "../../client/admin/reassignments.ts";
+import { alterReassignmentsCall, listReassignmentsCall } from "../../client/calls/reassignments.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   KafkaJSAggregateError,

@@ -1,6 +1,6 @@
-import { deleteRecords, listOffsets, type OffsetPlace } from "../../client/admin/offsets.ts";
-import { valueOf } from "../../client/admin/outcome.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { deleteRecords, listOffsets, type OffsetPlace } from "../../client/calls/offsets.ts";
+import { valueOf } from "../../client/calls/outcome.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import { pauseMs } from "../connection/retry.ts";
 import {
   KafkaJSBrokerNotFound,

@@ -1,13 +1,13 @@
 // The client's own functions for topics derive the broker's timeout from their deadline. kafkajs passes `timeout` on.
 
-import { byController, callOptions } from "../../client/admin/requests/routes.ts";
-import { resultOf } from "../../client/admin/requests/settle.ts";
+import { byController, callOptions } from "../../client/calls/requests/routes.ts";
+import { resultOf } from "../../client/calls/requests/settle.ts";
 import {
   createPartitionsCall,
   createTopicsCall,
   deleteTopicsCall,
-} from "../../client/admin/topics.ts";
-import { KafkaError } from "../../client/errors.ts";
+} from "../../client/calls/topics.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { BrokerConnection } from "../../../common/wire/connection.ts";

@@ -2,7 +2,7 @@ import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
 import { Deadline } from "../../client/cluster/deadline.ts";
 import { PATIENT_TIMEOUT_MS } from "../../client/cluster/patience.ts";
 import { turnSpansOff } from "../../client/diagnostics/open-telemetry.ts";
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import type { Kafka as Client } from "../../client/kafka.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { KafkaJSNumberOfRetriesExceeded } from "../errors/errors.ts";

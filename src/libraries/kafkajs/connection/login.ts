@@ -1,4 +1,4 @@
-import { kafkaErrorOf } from "../../client/errors.ts";
+import { kafkaErrorOf } from "../../client/errors/errors.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { oauthBearerMessage, refusesToken } from "../../../common/security/sasl/oauth-bearer.ts";
 import { SaslError } from "../../../common/security/sasl/sasl-error.ts";

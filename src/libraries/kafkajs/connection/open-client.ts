@@ -1,7 +1,7 @@
 import type { ClientPlatform } from "../../client/cluster/cluster-options.ts";
 import { withHooks, type ConnectionHooks } from "../../client/cluster/connection-hooks.ts";
 import { Kafka as Client } from "../../client/kafka.ts";
-import type { LogMethods } from "../../client/logger.ts";
+import type { LogMethods } from "../../client/diagnostics/logger.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { addressOf } from "../../../common/wire/address.ts";
 import { decompressResponse } from "../codecs.ts";

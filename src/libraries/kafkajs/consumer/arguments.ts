@@ -1,6 +1,6 @@
 // Checks the arguments of a consumer's methods. Programs without types pass numbers as strings, and the reverse.
 
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import {
   checkDeadLetter,
   groupRetryOptions,

@@ -1,6 +1,6 @@
 import { OffsetSpec } from "../../client/consumer/positions/list-offsets.ts";
 import { ReadHistory } from "../../client/consumer/state/read-history.ts";
-import { DeadLetterTopic } from "../../client/failures/dead-letter-topic.ts";
+import { DeadLetterTopic } from "../../client/retries/dead-letter-topic.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Timer } from "../../../common/platform/clock.ts";
 import type { ClientContext } from "../connection/client-context.ts";

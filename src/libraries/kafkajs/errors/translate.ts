@@ -1,5 +1,5 @@
-import { errorFacts } from "../../client/error-facts.ts";
-import { KafkaError, protocolName } from "../../client/errors.ts";
+import { errorFacts } from "../../client/errors/error-facts.ts";
+import { KafkaError, protocolName } from "../../client/errors/errors.ts";
 import { ErrorCode, errorName, isRetriable } from "../../../common/protocol/error-code.ts";
 import { addressOf } from "../../../common/wire/address.ts";
 import { WireError } from "../../../common/wire/wire-error.ts";

@@ -1,4 +1,4 @@
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import type { SetRecord } from "../../client/producer/batches/record-set.ts";
 import type { ProducerEngine } from "../../client/producer/engine/engine.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";

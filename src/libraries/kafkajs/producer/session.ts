@@ -1,4 +1,4 @@
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import {
   partsOf,
   type TransactionalProducer,

@@ -1,5 +1,5 @@
 import type { Cluster, TopicMetadata } from "../../client/cluster/cluster.ts";
-import { brokerError, throwOnError } from "../../client/errors.ts";
+import { brokerError, throwOnError } from "../../client/errors/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { ClientOwner } from "../connection/client-owner.ts";
 import { retrying } from "../connection/retry.ts";

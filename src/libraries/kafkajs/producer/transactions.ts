@@ -1,4 +1,4 @@
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import type { OffsetToCommit } from "../../client/group/membership.ts";
 import {
   partsOf,

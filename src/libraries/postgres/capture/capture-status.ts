@@ -1,6 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Gauge } from "../../client/diagnostics/gauges.ts";
-import { messageWithCausesOf } from "../../client/failures/cause.ts";
+import { messageWithCausesOf } from "../../client/diagnostics/cause.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { FailureLog, kafkaRemedyOf } from "../notes/failure-log.ts";

@@ -1,6 +1,6 @@
-import { TopicMismatch } from "../../client/admin/ensure.ts";
+import { TopicMismatch } from "../../client/calls/ensure.ts";
 import { Gauges } from "../../client/diagnostics/gauges.ts";
-import { AuthorizationError, clientError, isKafkaError } from "../../client/errors.ts";
+import { AuthorizationError, clientError, isKafkaError } from "../../client/errors/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
@@ -19,7 +19,7 @@ import { Connection } from "./database/connection.ts";
 import { ValueForms } from "./database/value-forms.ts";
 import { identifyDatabase, Recovery } from "./recovery.ts";
 import { ChangeStream } from "./stream/change-stream.ts";
-import { grantRemedy } from "../../client/permissions.ts";
+import { grantRemedy } from "../../client/errors/permissions.ts";
 import { capturePermissions } from "../notes/permissions.ts";
 
 const RETRIES = { firstMs: 100, maxMs: 5_000 };

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import type { PartitionRange } from "../../client/admin/offsets.ts";
-import { valueOf, valuesOf } from "../../client/admin/outcome.ts";
+import type { PartitionRange } from "../../client/calls/offsets.ts";
+import { valueOf, valuesOf } from "../../client/calls/outcome.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { TableChanged, type Attempt } from "./attempt.ts";
 import { describeTables, type TableFacts } from "./database/catalog.ts";

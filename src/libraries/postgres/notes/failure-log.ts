@@ -1,5 +1,5 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { isKafkaError } from "../../client/errors.ts";
+import { isKafkaError } from "../../client/errors/errors.ts";
 import { sufficientLimit } from "../../client/producer/records/producer-error.ts";
 
 const WARN_EVERY_MS = 60_000;

@@ -1,5 +1,5 @@
 /** The permissions of an outbox's relay and of a capture. Both have a `NotedProducer`. */
-import { named, type Permission } from "../../client/permissions.ts";
+import { named, type Permission } from "../../client/errors/permissions.ts";
 
 function notePermissions(name: string): Permission[] {
   return [

@@ -1,7 +1,7 @@
-import { checkRetention } from "../../client/admin/declared-retention.ts";
-import { readRetentions } from "../../client/admin/topic-retention.ts";
+import { checkRetention } from "../../client/calls/declared-retention.ts";
+import { readRetentions } from "../../client/calls/topic-retention.ts";
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { isKafkaError } from "../../client/errors.ts";
+import { isKafkaError } from "../../client/errors/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { writeAbortedCopies } from "../../client/producer/copying/aborted-copies.ts";
 import { isWorthAnotherTry } from "../../client/producer/transactional-producer.ts";

@@ -1,4 +1,4 @@
-import { isKafkaError } from "../../client/errors.ts";
+import { isKafkaError } from "../../client/errors/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { topic } from "../../client/topics/topic.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { isKafkaError, isRetriableError, withGrant } from "../../client/errors.ts";
-import { messageWithCausesOf } from "../../client/failures/cause.ts";
+import { isKafkaError, isRetriableError, withGrant } from "../../client/errors/errors.ts";
+import { messageWithCausesOf } from "../../client/diagnostics/cause.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { FailureLog, kafkaRemedyOf } from "../notes/failure-log.ts";
 import type { OutboxError } from "../outbox-error.ts";

@@ -1,4 +1,4 @@
-import { isKafkaError } from "../../client/errors.ts";
+import { isKafkaError } from "../../client/errors/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import type { Clock, Timer } from "../../../common/platform/clock.ts";
 import { sleep, yieldToEventLoop } from "../../../common/platform/waiting.ts";

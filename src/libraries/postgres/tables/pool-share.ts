@@ -1,6 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import type { Deadline } from "../../client/cluster/deadline.ts";
-import { isKafkaError } from "../../client/errors.ts";
+import { isKafkaError } from "../../client/errors/errors.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
 import { DatabaseFault, noAnswer } from "./database-fault.ts";

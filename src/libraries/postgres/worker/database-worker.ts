@@ -18,7 +18,7 @@ import {
   type OutboxCall,
   type OutboxWorkerOptions,
 } from "./worker-options.ts";
-import { named, type Permission } from "../../client/permissions.ts";
+import { named, type Permission } from "../../client/errors/permissions.ts";
 
 /** A worker that has skipped this many records, and processed none, says why. */
 const SKIPS_TO_WARN = 10;

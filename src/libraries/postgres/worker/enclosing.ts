@@ -3,7 +3,7 @@
  * join either, because the asynchronous context also reaches the work of other requests, as through a queue.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { KafkaError } from "../../client/errors.ts";
+import type { KafkaError } from "../../client/errors/errors.ts";
 import { invalidOption } from "../../client/producer/records/producer-error.ts";
 import { sharedByCopies } from "../../../common/core/package-copies.ts";
 import type { OpenTransaction } from "../writing/open-transaction.ts";

@@ -1,7 +1,7 @@
-import { logBounds } from "../../client/admin/log-positions.ts";
-import { isKafkaError } from "../../client/errors.ts";
+import { logBounds } from "../../client/calls/log-positions.ts";
+import { isKafkaError } from "../../client/errors/errors.ts";
 import { RetryLater } from "../../client/failures/handler-errors.ts";
-import { loggable } from "../../client/failures/record-retries.ts";
+import { loggable } from "../../client/retries/record-retries.ts";
 import type { TopicSelection } from "../../client/reading/topic-selection.ts";
 import { hasWorker } from "../../client/worker/running-workers.ts";
 import { sleep } from "../../../common/platform/waiting.ts";

@@ -1,6 +1,6 @@
 /** Decides whether a worker may begin a topic. **No group repeats or skips another's work unless the program has chosen so.** */
 import { commandFor } from "../../../common/core/shell-word.ts";
-import { grantRemedy, named } from "../../client/permissions.ts";
+import { grantRemedy, named } from "../../client/errors/permissions.ts";
 
 /** The predecessor of a group, from `idsOf` or from the stored succession. */
 export interface Former {

@@ -1,8 +1,8 @@
 /** A renamed group takes over the ids and the offsets of its predecessor. */
-import type { GroupOffset } from "../../client/admin/group-offsets.ts";
-import { valuesOf } from "../../client/admin/outcome.ts";
+import type { GroupOffset } from "../../client/calls/group-offsets.ts";
+import { valuesOf } from "../../client/calls/outcome.ts";
 import type { CallOptions } from "../../client/cluster/cluster.ts";
-import { isKafkaError } from "../../client/errors.ts";
+import { isKafkaError } from "../../client/errors/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { hasWorker } from "../../client/worker/running-workers.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";

@@ -1,6 +1,6 @@
 /** Asks the database why a call has failed. **A failure that repeats while it answers is an attempt, and an outage or a migration is none.** */
 import { MoldauError } from "../../../common/core/errors.ts";
-import { errorMessageOf } from "../../client/failures/cause.ts";
+import { errorMessageOf } from "../../client/diagnostics/cause.ts";
 import { RetryLater } from "../../client/failures/handler-errors.ts";
 import { POOL_LIMIT_REMEDY, transactionHasBegun } from "../tables/database-fault.ts";
 import { hasSqlState, LOCK_NOT_AVAILABLE, sqlStatesOf } from "../tables/database.ts";

@@ -3,7 +3,7 @@ import type { Database } from "../tables/database.ts";
 import type { OpenTransaction } from "../writing/open-transaction.ts";
 import type { GroupRows } from "./group-rows.ts";
 import type { SharedRelay } from "./shared-relay.ts";
-import type { Permission } from "../../client/permissions.ts";
+import type { Permission } from "../../client/errors/permissions.ts";
 
 /** What the workers of an outbox share. */
 export interface WorkerContext {

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
 import { activeTracing } from "../../client/diagnostics/open-telemetry.ts";
-import { kafkaError } from "../../client/errors.ts";
+import { kafkaError } from "../../client/errors/errors.ts";
 import { isObject, offset, whole } from "../../client/options/kinds.ts";
 import { checkArgument } from "../../client/options/options.ts";
 import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";

@@ -1,6 +1,6 @@
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { createDeadLetterTopic } from "../../client/failures/create-dead-letter-topic.ts";
-import { DeadLetterTopic } from "../../client/failures/dead-letter-topic.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { createDeadLetterTopic } from "../../client/retries/create-dead-letter-topic.ts";
+import { DeadLetterTopic } from "../../client/retries/dead-letter-topic.ts";
 import { sourceTopics } from "./decide-manifest.ts";
 import type { Preparation } from "./preparation.ts";
 import { verifyAcls } from "./runnable.ts";

@@ -7,9 +7,9 @@ import {
 } from "../../client/admin/stream-programs/find-programs.ts";
 import { latestValues } from "../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { only } from "../../client/admin/outcome.ts";
-import { KafkaError, kafkaError } from "../../client/errors.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { only } from "../../client/calls/outcome.ts";
+import { KafkaError, kafkaError } from "../../client/errors/errors.ts";
 import { WRITE_LARGE_RECORDS } from "../../client/options/topic-limits.ts";
 import type { Transaction } from "../../client/producer/transactions/transaction.ts";
 import { decodeManifest, encodeManifest, foreignManifest, type Manifest } from "./manifest.ts";

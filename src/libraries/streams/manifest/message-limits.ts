@@ -1,11 +1,11 @@
 /** Chooses `max.message.bytes` for internal topics, so that they accept the largest records of the sources. */
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import {
   readMessageLimits,
   readSavedLimits,
 } from "../../client/admin/stream-programs/saved-limits.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
-import { KafkaError, withGrant } from "../../client/errors.ts";
+import { KafkaError, withGrant } from "../../client/errors/errors.ts";
 import { largest } from "../../../common/core/lists.ts";
 import type { Manifest } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";

@@ -1,4 +1,4 @@
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import { latestValues } from "../../client/admin/stream-programs/latest-values.ts";
 import {
   manifestTopicOf,

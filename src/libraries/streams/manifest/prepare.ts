@@ -1,6 +1,6 @@
-import { checkRetention } from "../../client/admin/declared-retention.ts";
+import { checkRetention } from "../../client/calls/declared-retention.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { largest } from "../../../common/core/lists.ts";

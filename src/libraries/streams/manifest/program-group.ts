@@ -1,6 +1,6 @@
-import type { GroupOffset } from "../../client/admin/group-offsets.ts";
-import { only } from "../../client/admin/outcome.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import type { GroupOffset } from "../../client/calls/group-offsets.ts";
+import { only } from "../../client/calls/outcome.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import { groupOfProgram } from "../../client/admin/stream-programs/describe-program.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { decodeMetadata, type OffsetMetadata } from "../runtime/offsets/offset-metadata.ts";

@@ -1,4 +1,4 @@
-import { named, prefixed, type Permission } from "../../client/permissions.ts";
+import { named, prefixed, type Permission } from "../../client/errors/permissions.ts";
 import type { Plan } from "../topology/plan.ts";
 
 /** The parts of a program that decide its permissions. */

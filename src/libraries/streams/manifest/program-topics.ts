@@ -1,7 +1,7 @@
-import { valueOf } from "../../client/admin/outcome.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { valueOf } from "../../client/calls/outcome.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import { findProgram } from "../../client/admin/stream-programs/find-programs.ts";
-import { AuthorizationError, brokerError } from "../../client/errors.ts";
+import { AuthorizationError, brokerError } from "../../client/errors/errors.ts";
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { InternalTopic, KnownTopic } from "./manifest.ts";
@@ -9,7 +9,7 @@ import type { Preparation } from "./preparation.ts";
 import { refusal } from "./refusal.ts";
 import { createWithFallback, explainRefusal, type TopicRequest } from "./topic-creation.ts";
 import { settingChoices } from "./topic-settings.ts";
-import { grantRemedy } from "../../client/permissions.ts";
+import { grantRemedy } from "../../client/errors/permissions.ts";
 import { permissionsOf } from "./program-permissions.ts";
 
 /** This many characters of a topic id have 48 random bits. */

@@ -1,13 +1,13 @@
 /** A topic that is restored from the backup has a new id. Its link to its source lets a program continue with it. */
-import { valueOf } from "../../client/admin/outcome.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { describeRestored } from "../../client/admin/restored-topics.ts";
+import { valueOf } from "../../client/calls/outcome.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { describeRestored } from "../../client/calls/restored-topics.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
-import type { PartitionOffset } from "../../client/admin/log-positions.ts";
+import type { PartitionOffset } from "../../client/calls/log-positions.ts";
 import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
 import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";
-import { AuthorizationError } from "../../client/errors.ts";
+import { AuthorizationError } from "../../client/errors/errors.ts";
 import type { TopicSource } from "../../../common/core/restored-topic.ts";
 import { overtaken, readManifest, writeManifest } from "./manifest-topic.ts";
 import type { InternalTopic, KnownTopic, Manifest } from "./manifest.ts";

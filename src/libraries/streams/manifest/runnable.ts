@@ -1,7 +1,7 @@
 /** Finds out whether the brokers would let an instance run. The instances that are running notice nothing of it. */
-import { describeTopics } from "../../client/admin/describe-topics.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { brokerError } from "../../client/errors.ts";
+import { describeTopics } from "../../client/calls/describe-topics.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { brokerError } from "../../client/errors/errors.ts";
 import { ClassicCoordinator } from "../../client/group/classic/classic-coordinator.ts";
 import { encodeSubscription } from "../../client/group/classic/member-bytes.ts";
 import { forgetAfter } from "../../client/group/coordinator.ts";

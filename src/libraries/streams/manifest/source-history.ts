@@ -1,5 +1,5 @@
 /** Keeps the facts about a program's sources that the cluster forgets: their former ids and settings. */
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import { latestValues } from "../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import { writeKeys } from "../../client/admin/stream-programs/write-manifest.ts";

@@ -1,9 +1,9 @@
 /** Creates topics on a cluster whose policy may refuse settings, as managed services do. */
-import type { Outcome } from "../../client/admin/outcome.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import type { CreatedTopic } from "../../client/admin/topics.ts";
-import { AuthorizationError, kafkaError, type KafkaError } from "../../client/errors.ts";
-import { POLICY_CODES } from "../../client/topics/create-command.ts";
+import type { Outcome } from "../../client/calls/outcome.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import type { CreatedTopic } from "../../client/calls/topics.ts";
+import { AuthorizationError, kafkaError, type KafkaError } from "../../client/errors/errors.ts";
+import { POLICY_CODES } from "../../client/errors/create-command.ts";
 import { commandFor, shellWord } from "../../../common/core/shell-word.ts";
 import type { Preparation } from "./preparation.ts";
 import type { TopicConfig } from "./topic-settings.ts";

@@ -1,6 +1,6 @@
-import { valueOf } from "../../client/admin/outcome.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { AuthorizationError } from "../../client/errors.ts";
+import { valueOf } from "../../client/calls/outcome.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { AuthorizationError } from "../../client/errors/errors.ts";
 import { RECORD_BYTES_MAX } from "../../client/options/topic-limits.ts";
 import type { Preparation } from "./preparation.ts";
 import { refusal } from "./refusal.ts";

@@ -1,6 +1,6 @@
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import { findProgram } from "../../client/admin/stream-programs/find-programs.ts";
-import { brokerError } from "../../client/errors.ts";
+import { brokerError } from "../../client/errors/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import type { InternalTopic, Manifest, ManifestChange } from "./manifest.ts";
 import type { Preparation } from "./preparation.ts";

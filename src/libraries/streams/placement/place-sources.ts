@@ -1,5 +1,5 @@
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { TimeoutError } from "../../client/errors.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { TimeoutError } from "../../client/errors/errors.ts";
 import { tablesWithoutFirstRows } from "../manifest/choose-first-rows.ts";
 import { planInOrder } from "../manifest/choose-order.ts";
 import { overtaken } from "../manifest/manifest-topic.ts";

@@ -1,5 +1,5 @@
 import type { CallOptions, Cluster } from "../../client/cluster/cluster.ts";
-import { AuthorizationError } from "../../client/errors.ts";
+import { AuthorizationError } from "../../client/errors/errors.ts";
 import type { InstanceView } from "../runtime/view.ts";
 import type { CommittedStore } from "../state/state.ts";
 import type { StorePlan } from "../topology/plan.ts";

@@ -1,6 +1,6 @@
 import type { CallOptions } from "../../client/cluster/cluster.ts";
 import { Deadline } from "../../client/cluster/deadline.ts";
-import { isRetriableError, TimeoutError } from "../../client/errors.ts";
+import { isRetriableError, TimeoutError } from "../../client/errors/errors.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { NetworkError, TlsError } from "../../../common/platform/network.ts";
 import { nextTurn } from "../../../common/platform/next-turn.ts";

@@ -1,6 +1,6 @@
 /** While a program reads its input again, each generation skips the records that it has already processed. */
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import type { PartitionOffset } from "../../client/admin/log-positions.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import type { PartitionOffset } from "../../client/calls/log-positions.ts";
 import { offsetIn } from "../../client/admin/stream-programs/decide-rebuild.ts";
 import type { StepRun } from "../../client/admin/stream-programs/generations.ts";
 import type { Rebuilds } from "../../client/admin/stream-programs/rebuild-format.ts";

@@ -1,6 +1,6 @@
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import { nameOfPartition } from "../../../common/core/topic-partition.ts";
-import { KafkaError, kafkaError } from "../../client/errors.ts";
+import { KafkaError, kafkaError } from "../../client/errors/errors.ts";
 import { fetchOffsets } from "../../client/group/group-offsets.ts";
 import type { GroupMetadata } from "../../client/group/membership.ts";
 import { KIB } from "../../client/options/kinds.ts";

@@ -1,4 +1,4 @@
-import { clientError, withGrant } from "../../client/errors.ts";
+import { clientError, withGrant } from "../../client/errors/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { assert } from "../../../common/core/assert.ts";
 import type { PreparedProgram } from "../manifest/prepare.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientError, kafkaError } from "../../client/errors.ts";
+import { clientError, kafkaError } from "../../client/errors/errors.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { findRefusal, RefusedResults } from "./refused-results.ts";
 

@@ -1,4 +1,4 @@
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import type { TopicLimits } from "../manifest/topic-settings.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { brokerError, kafkaError } from "../../client/errors.ts";
+import { brokerError, kafkaError } from "../../client/errors/errors.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { isTransient } from "./retries.ts";

@@ -1,5 +1,5 @@
 import type { Cluster } from "../../client/cluster/cluster.ts";
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import { messageOf, MoldauError } from "../../../common/core/errors.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../common/wire/backoff.ts";
 import type { RuntimeContext } from "./context.ts";

@@ -1,4 +1,4 @@
-import { withGrant } from "../../client/errors.ts";
+import { withGrant } from "../../client/errors/errors.ts";
 import type { Kafka } from "../../client/kafka.ts";
 import { isObject } from "../../client/options/kinds.ts";
 import { invalidArgument } from "../../client/options/options.ts";

@@ -1,4 +1,4 @@
-import { clientError, withGrant } from "../../client/errors.ts";
+import { clientError, withGrant } from "../../client/errors/errors.ts";
 import { permissionsOf } from "../manifest/program-permissions.ts";
 import { PlanOutdated } from "../placement/plan-outdated.ts";
 import type { Endpoint } from "../queries/endpoint.ts";

@@ -1,4 +1,4 @@
-import type { KafkaError } from "../../client/errors.ts";
+import type { KafkaError } from "../../client/errors/errors.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { WakeTimer } from "../../client/reading/wake-timer.ts";
 import { smallest } from "../../../common/core/lists.ts";

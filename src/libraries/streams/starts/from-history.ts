@@ -1,5 +1,5 @@
 /** Turns the choice "history" into a reset of the new steps, without I/O. */
-import type { PartitionOffset } from "../../client/admin/log-positions.ts";
+import type { PartitionOffset } from "../../client/calls/log-positions.ts";
 import {
   decideOffsets,
   decideScope,
@@ -8,7 +8,7 @@ import {
 } from "../../client/admin/stream-programs/decide-rebuild.ts";
 import { resetCommand } from "../../client/admin/stream-programs/find-programs.ts";
 import type { OutlineStep } from "../../client/admin/stream-programs/rebuild-format.ts";
-import { KafkaError } from "../../client/errors.ts";
+import { KafkaError } from "../../client/errors/errors.ts";
 import { keptTopics } from "../manifest/decide-manifest.ts";
 import type { InternalTopic, Manifest } from "../manifest/manifest.ts";
 import { refusal, startFromLine } from "../manifest/refusal.ts";

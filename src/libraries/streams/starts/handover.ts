@@ -1,5 +1,5 @@
-import { removeMembers } from "../../client/admin/groups.ts";
-import { isRetriableError } from "../../client/errors.ts";
+import { removeMembers } from "../../client/calls/groups.ts";
+import { isRetriableError } from "../../client/errors/errors.ts";
 import type { AssignorMember } from "../../client/group/assignors/assignor.ts";
 import { ClassicMember } from "../../client/group/classic/classic-member.ts";
 import { readManifest, writeManifest } from "../manifest/manifest-topic.ts";

@@ -1,7 +1,7 @@
 /** Finds the latest event time among the records of a partition that a new step does not get. */
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { orUnknown, type TopicRetention } from "../../client/admin/topic-retention.ts";
-import { describeProducers } from "../../client/admin/transactions.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { orUnknown, type TopicRetention } from "../../client/calls/topic-retention.ts";
+import { describeProducers } from "../../client/calls/transactions.ts";
 import { readRanges } from "../../client/consumer/read-ranges.ts";
 import { MIB } from "../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../client/options/topic-limits.ts";

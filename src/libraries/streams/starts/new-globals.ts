@@ -1,6 +1,6 @@
-import { logBounds } from "../../client/admin/log-positions.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
-import { readRetentions } from "../../client/admin/topic-retention.ts";
+import { logBounds } from "../../client/calls/log-positions.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
+import { readRetentions } from "../../client/calls/topic-retention.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import type { Preparation } from "../manifest/preparation.ts";
 import { lostRowsOf } from "./decide-new-state.ts";

@@ -1,11 +1,11 @@
 /** Reads how far a program has come in each partition of its sources, and which records remain there. */
-import { logBounds, type PartitionOffset } from "../../client/admin/log-positions.ts";
-import { callOptions } from "../../client/admin/requests/routes.ts";
+import { logBounds, type PartitionOffset } from "../../client/calls/log-positions.ts";
+import { callOptions } from "../../client/calls/requests/routes.ts";
 import { dataIn, latestValues } from "../../client/admin/stream-programs/latest-values.ts";
 import { manifestTopicOf } from "../../client/admin/stream-programs/program-names.ts";
 import { shortKey } from "../../client/admin/stream-programs/rebuild-offsets.ts";
 import { offsetCopy, offsetCopyKey } from "../../client/admin/stream-programs/stored-manifest.ts";
-import { readRetentions, type TopicRetention } from "../../client/admin/topic-retention.ts";
+import { readRetentions, type TopicRetention } from "../../client/calls/topic-retention.ts";
 import { hasState, sourceTopics } from "../manifest/decide-manifest.ts";
 import type { KnownTopic } from "../manifest/manifest.ts";
 import type { Preparation } from "../manifest/preparation.ts";

@@ -1,8 +1,8 @@
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { listLogBounds } from "../../../libraries/client/admin/log-positions.ts";
-import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { listLogBounds } from "../../../libraries/client/calls/log-positions.ts";
+import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
 import type { RecordCounter } from "./record-counter.ts";
 import type { CountedLog } from "../../../common/core/counts/record-counts.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { buildBatch } from "../../../common/records/build.ts";
-import type { FetchedBatches } from "../../../libraries/client/admin/requests/fetch-batches.ts";
+import type { FetchedBatches } from "../../../libraries/client/admin/fetch-batches.ts";
 import { markBatches } from "./mark-batches.ts";
 import { OffsetKind, OffsetMap } from "./offset-map.ts";
 import { PartitionCounter, type LogToCount } from "./partition-counter.ts";

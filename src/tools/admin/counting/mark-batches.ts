@@ -9,7 +9,7 @@ import {
   producerIdAt,
   recordCountAt,
 } from "../../../common/records/record-batch.ts";
-import type { FetchedBatches } from "../../../libraries/client/admin/requests/fetch-batches.ts";
+import type { FetchedBatches } from "../../../libraries/client/admin/fetch-batches.ts";
 import { OffsetKind, type OffsetMap } from "./offset-map.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { ProducerState } from "../../../libraries/client/admin/transactions.ts";
-import type { FetchedBatches } from "../../../libraries/client/admin/requests/fetch-batches.ts";
+import type { ProducerState } from "../../../libraries/client/calls/transactions.ts";
+import type { FetchedBatches } from "../../../libraries/client/admin/fetch-batches.ts";
 import { markBatches } from "./mark-batches.ts";
 import { OffsetKind, OffsetMap } from "./offset-map.ts";
 import {

@@ -1,10 +1,10 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { Deadline } from "../../../libraries/client/cluster/deadline.ts";
-import { listOffsets } from "../../../libraries/client/admin/offsets.ts";
-import { callOptions, chunksOf } from "../../../libraries/client/admin/requests/routes.ts";
-import { expectedError } from "../../../libraries/client/admin/requests/settle.ts";
-import { describeProducers } from "../../../libraries/client/admin/transactions.ts";
-import { fetchBatches } from "../../../libraries/client/admin/requests/fetch-batches.ts";
+import { listOffsets } from "../../../libraries/client/calls/offsets.ts";
+import { callOptions, chunksOf } from "../../../libraries/client/calls/requests/routes.ts";
+import { expectedError } from "../../../libraries/client/calls/requests/settle.ts";
+import { describeProducers } from "../../../libraries/client/calls/transactions.ts";
+import { fetchBatches } from "../../../libraries/client/admin/fetch-batches.ts";
 import { PartitionCounter, type LogToCount } from "./partition-counter.ts";
 import { UNCOUNTED, type RecordCounts } from "../../../common/core/counts/record-counts.ts";
 import { describeTraits, type TopicTraits } from "./topic-traits.ts";

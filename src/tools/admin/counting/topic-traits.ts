@@ -1,7 +1,7 @@
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { ConfigResourceType } from "../../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../../libraries/client/admin/configs.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { ConfigResourceType } from "../../../libraries/client/calls/config-values.ts";
+import { describeConfigs } from "../../../libraries/client/calls/configs.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
 
 /** The facts about a topic that decide how its records are counted. */
 export interface TopicTraits {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { brokerError } from "../../../libraries/client/errors.ts";
+import { brokerError } from "../../../libraries/client/errors/errors.ts";
 import { directoriesHealth } from "./broker-health.ts";
 
 const MIB = 1024 * 1024;

@@ -1,7 +1,7 @@
 import { bytesText, countText } from "../../../common/core/quantity-text.ts";
 import { neededFreeBytes } from "../../../common/platform/full-disk.ts";
 import { addressText } from "../../../common/wire/address.ts";
-import type { LogDir } from "../../../libraries/client/admin/log-dirs.ts";
+import type { LogDir } from "../../../libraries/client/calls/log-dirs.ts";
 import type { ClusterFacts, NodeFacts } from "./cluster-facts.ts";
 import {
   brokersText,

@@ -13,32 +13,32 @@ import {
   AuthorizationError,
   KafkaError,
   UnsupportedError,
-} from "../../../libraries/client/errors.ts";
+} from "../../../libraries/client/errors/errors.ts";
 import {
   describeBrokersAt,
   type BrokerDescription,
-} from "../../../libraries/client/admin/brokers.ts";
+} from "../../../libraries/client/calls/brokers.ts";
 import {
   configEntryOf,
   ConfigResourceType,
   resourceTypes,
-} from "../../../libraries/client/admin/config-values.ts";
-import { describeConfigs, describeConfigsCall } from "../../../libraries/client/admin/configs.ts";
+} from "../../../libraries/client/calls/config-values.ts";
+import { describeConfigs, describeConfigsCall } from "../../../libraries/client/calls/configs.ts";
 import { describeControllerAt } from "../damage.ts";
 import {
   listTopicsAt,
   type TopicDescription,
-} from "../../../libraries/client/admin/describe-topics.ts";
-import { describeLogDirsAt, type LogDir } from "../../../libraries/client/admin/log-dirs.ts";
+} from "../../../libraries/client/calls/describe-topics.ts";
+import { describeLogDirsAt, type LogDir } from "../../../libraries/client/calls/log-dirs.ts";
 import {
   describeQuorumAt,
   latestObserver,
   type QuorumDescription,
-} from "../../../libraries/client/admin/quorum.ts";
+} from "../../../libraries/client/calls/quorum.ts";
 import {
   listReassignmentsAt,
   type OngoingReassignment,
-} from "../../../libraries/client/admin/reassignments.ts";
+} from "../../../libraries/client/calls/reassignments.ts";
 import type { SettingsReport } from "../../../common/protocol/settings-report.ts";
 import type { StallReport } from "../../../common/protocol/stall-report.ts";
 

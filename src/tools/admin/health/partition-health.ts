@@ -1,6 +1,6 @@
 import { countText } from "../../../common/core/quantity-text.ts";
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { PartitionDescription } from "../../../libraries/client/admin/describe-topics.ts";
+import type { PartitionDescription } from "../../../libraries/client/calls/describe-topics.ts";
 import { isDown } from "./broker-health.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
 import {

@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
-import { missingPermission } from "../../../libraries/client/missing-permission.ts";
+import { missingPermission } from "../../../libraries/client/errors/missing-permission.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
 import { plainCheck, type HealthCheck } from "./health-check.ts";
 import { remedyForUser } from "../names/acl-text.ts";

@@ -5,7 +5,7 @@ import {
   successorOf,
   type QuorumDescription,
   type QuorumReplica,
-} from "../../../libraries/client/admin/quorum.ts";
+} from "../../../libraries/client/calls/quorum.ts";
 import { failureText, isDown } from "./broker-health.ts";
 import type { ClusterFacts } from "./cluster-facts.ts";
 import { checkWith, plainCheck, type HealthCheck, type HealthProblem } from "./health-check.ts";

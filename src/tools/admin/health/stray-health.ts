@@ -1,7 +1,7 @@
 import { bytesText, countText } from "../../../common/core/quantity-text.ts";
 import type { StrayReport } from "../../../common/protocol/damage-report.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { describeLogDirsCall } from "../../../libraries/client/admin/requests/log-dirs-call.ts";
+import { describeLogDirsCall } from "../../../libraries/client/calls/requests/log-dirs-call.ts";
 import { askBroker, type NodeFacts } from "./cluster-facts.ts";
 import { brokersText, plainCheck, type HealthCheck } from "./health-check.ts";
 

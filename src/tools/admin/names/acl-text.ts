@@ -1,6 +1,11 @@
 /** Formats ACLs in the words of the command line. */
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
-import { GRANT, named, prefixed, quotedName } from "../../../libraries/client/permissions.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
+import {
+  GRANT,
+  named,
+  prefixed,
+  quotedName,
+} from "../../../libraries/client/errors/permissions.ts";
 import { shellWord } from "../../../common/core/shell-word.ts";
 import { isMisspeltUser } from "./acl-spelling.ts";
 

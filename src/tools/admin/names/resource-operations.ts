@@ -1,5 +1,5 @@
-import type { AclBinding, AclResourceType, NewAcl } from "../../../libraries/client/admin/acls.ts";
-import type { AclOperation } from "../../../libraries/client/admin/names/acl-operations.ts";
+import type { AclBinding, AclResourceType, NewAcl } from "../../../libraries/client/calls/acls.ts";
+import type { AclOperation } from "../../../libraries/client/calls/names/acl-operations.ts";
 
 /** The operations that Kafka checks for each type of resource. */
 export const RESOURCE_OPERATIONS: ReadonlyMap<AclResourceType, readonly NewAcl["operation"][]> =

@@ -5,9 +5,9 @@ import {
 } from "../../../common/protocol/restore-difference.ts";
 import type { TopicRestorePlan } from "../../../common/protocol/topic-restore.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import { listShareGroupOffsets } from "../../../libraries/client/admin/share-offsets.ts";
+import { listGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import { listShareGroupOffsets } from "../../../libraries/client/calls/share-offsets.ts";
 
 /** Names the running groups of a restore, and the groups that lose their offsets with the topic that it replaces. */
 export async function presentGroupDifferences(

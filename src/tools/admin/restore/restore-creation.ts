@@ -4,9 +4,9 @@ import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import { BackupAction } from "../../../common/protocol/backup-request.ts";
 import type { TopicRestorePlan } from "../../../common/protocol/topic-restore.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { KafkaError } from "../../../libraries/client/errors.ts";
+import type { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { requestBackup } from "../backup.ts";
-import { createTopics } from "../../../libraries/client/admin/topics.ts";
+import { createTopics } from "../../../libraries/client/calls/topics.ts";
 import { changeSeal, TopicSeal, type AskBrokers } from "./topic-seal.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import {

@@ -2,7 +2,7 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
 import type { RunningRestore, TopicRestorePlan } from "../../../common/protocol/topic-restore.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { logBounds } from "../../../libraries/client/admin/log-positions.ts";
+import { logBounds } from "../../../libraries/client/calls/log-positions.ts";
 import { bucketReports, runningRestores } from "../topic-restore.ts";
 
 const CHECK_MS = 250;

@@ -5,7 +5,7 @@ import {
   type RestoreDifference,
 } from "../../../common/protocol/restore-difference.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import { possiblePrograms } from "../../../libraries/client/admin/stream-programs/program-names.ts";
 import { readStoredManifest } from "../../../libraries/client/admin/stream-programs/stored-manifest.ts";
 

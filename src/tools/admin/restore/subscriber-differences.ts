@@ -4,8 +4,8 @@ import {
 } from "../../../common/protocol/restore-difference.ts";
 import type { RestoreChoice } from "../../../common/protocol/topic-restore.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
+import { describeGroups } from "../../../libraries/client/calls/describe-groups.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
 
 /** The running groups that would process a copy, because their subscription matches its name. */
 export async function subscriberDifferences(

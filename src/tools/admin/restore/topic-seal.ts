@@ -6,9 +6,9 @@ import type { Timer } from "../../../common/platform/clock.ts";
 import { sleep } from "../../../common/platform/waiting.ts";
 import type { BucketReport } from "../../../common/protocol/bucket-report.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { alterConfigs } from "../../../libraries/client/admin/configs.ts";
-import { only } from "../../../libraries/client/admin/outcome.ts";
-import type { ValidateOption } from "../../../libraries/client/admin/topics.ts";
+import { alterConfigs } from "../../../libraries/client/calls/configs.ts";
+import { only } from "../../../libraries/client/calls/outcome.ts";
+import type { ValidateOption } from "../../../libraries/client/calls/topics.ts";
 
 const RENEWAL_MS = SEAL_MS / 4;
 const CHECK_MS = 100;

@@ -1,12 +1,12 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { findProgram } from "../../../libraries/client/admin/stream-programs/find-programs.ts";
 import {
   manifestTopicOf,
   possiblePrograms,
   statusTopicOf,
 } from "../../../libraries/client/admin/stream-programs/program-names.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 
 /** A list of topics must appear even while a manifest has no leader. */
 const MANIFEST_TIMEOUT_MS = 3_000;

@@ -1,15 +1,15 @@
-import { describeTopics, listTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { valuesOf, type PartitionOutcome } from "../../../libraries/client/admin/outcome.ts";
+import { describeTopics, listTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { valuesOf, type PartitionOutcome } from "../../../libraries/client/calls/outcome.ts";
 import {
   electLeaders,
   type ElectedLeader,
   type ElectionType,
-} from "../../../libraries/client/admin/reassignments.ts";
+} from "../../../libraries/client/calls/reassignments.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import { singleChange, type SingleChange } from "../single-change.ts";
 

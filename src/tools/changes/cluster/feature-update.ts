@@ -1,11 +1,11 @@
-import { updateFeatures, type FeatureUpdate } from "../../../libraries/client/admin/features.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import type { GroupType } from "../../../libraries/client/admin/names/group-types.ts";
+import { updateFeatures, type FeatureUpdate } from "../../../libraries/client/calls/features.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import type { GroupType } from "../../../libraries/client/calls/names/group-types.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { difference, failedBy, type Plan, type PlanOptions } from "../plan.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 
 /** The features without which brokers refuse the members of a type of group. */

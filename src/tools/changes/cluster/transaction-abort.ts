@@ -7,14 +7,14 @@ import {
   type AbortTransactionSpec,
   type ProducerState,
   type TransactionDescription,
-} from "../../../libraries/client/admin/transactions.ts";
+} from "../../../libraries/client/calls/transactions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { shellWord } from "../../../common/core/shell-word.ts";
 import { assignmentText } from "../../admin/names/assignment-text.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { readLogs, RecordTally } from "../groups/record-tally.ts";
 import { difference, type Plan } from "../plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import { singleChange } from "../single-change.ts";
 

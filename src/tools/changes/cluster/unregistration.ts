@@ -2,16 +2,16 @@ import {
   describeCluster,
   unregisterBroker,
   unregisterController,
-} from "../../../libraries/client/admin/brokers.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { describeMetadataQuorum } from "../../../libraries/client/admin/quorum.ts";
+} from "../../../libraries/client/calls/brokers.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { describeMetadataQuorum } from "../../../libraries/client/calls/quorum.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { isFetching } from "../placement/loop/voter-steps.ts";
 import type { Plan } from "../plan.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import { singleChange } from "../single-change.ts";
 

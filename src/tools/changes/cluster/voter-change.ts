@@ -5,7 +5,7 @@ import {
   type QuorumDescription,
   type QuorumReplica,
   type VoterKey,
-} from "../../../libraries/client/admin/quorum.ts";
+} from "../../../libraries/client/calls/quorum.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { removeVoterSafely, voterKeyOf } from "../placement/loop/remove-voter.ts";
 import {
@@ -16,7 +16,7 @@ import {
   voterOf,
 } from "../placement/loop/voter-steps.ts";
 import { applyInTurn, difference, type Change, type Plan } from "../plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY, readSettings } from "../risks/optional-reads.ts";
 import { singleChange } from "../single-change.ts";
 

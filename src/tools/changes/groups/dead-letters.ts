@@ -5,10 +5,10 @@ import {
   type RerunOptions,
   type RerunResult,
 } from "../../../libraries/client/admin/dead-letters/act-on-letters.ts";
-import { rerunGroupOf } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { rerunGroupOf } from "../../../libraries/client/failures/rerun-group.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import { difference, type Change } from "../plan.ts";
-import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
+import { describeGroups } from "../../../libraries/client/calls/describe-groups.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { singleChange, type SingleChange } from "../single-change.ts";

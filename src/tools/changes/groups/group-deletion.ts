@@ -2,10 +2,10 @@ import {
   deleteGroupsWithReruns,
   isDeletedRerunGroup,
 } from "../../../libraries/client/admin/dead-letters/delete-with-reruns.ts";
-import { withoutDeadLetterTopics } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
-import { ownerOfRerunGroup } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { withoutDeadLetterTopics } from "../../../libraries/client/calls/letter-offsets.ts";
+import { ownerOfRerunGroup } from "../../../libraries/client/failures/rerun-group.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { kafkaError } from "../../../libraries/client/errors.ts";
+import { kafkaError } from "../../../libraries/client/errors/errors.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { captureReportOf } from "../../admin/capture-health.ts";
@@ -19,7 +19,7 @@ import {
 } from "./offset-warnings.ts";
 import { readGroups, type FoundGroup, type GroupChange } from "./read-groups.ts";
 import { readLogs } from "./record-tally.ts";
-import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
+import { describeGroups } from "../../../libraries/client/calls/describe-groups.ts";
 
 export interface GroupDeletionOptions extends CallOptions {
   /** For a dry run: fails the deletions that the brokers would refuse. */

@@ -1,6 +1,6 @@
 /** The topics with the state of a stream program. The program creates them again, empty, when it starts. */
-import { internalTopicsOf } from "../../../libraries/client/admin/streams-groups.ts";
-import { deleteTopics } from "../../../libraries/client/admin/topics.ts";
+import { internalTopicsOf } from "../../../libraries/client/calls/streams-groups.ts";
+import { deleteTopics } from "../../../libraries/client/calls/topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { difference, ownSubject, type Outcome, type Plan } from "../plan.ts";
 import type { FoundGroup, GroupChange } from "./read-groups.ts";

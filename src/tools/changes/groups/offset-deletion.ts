@@ -1,6 +1,6 @@
-import { deleteGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
-import { deleteShareGroupOffsets } from "../../../libraries/client/admin/share-offsets.ts";
+import { deleteGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
+import { deleteShareGroupOffsets } from "../../../libraries/client/calls/share-offsets.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";

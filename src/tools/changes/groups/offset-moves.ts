@@ -1,12 +1,12 @@
-import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
+import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
 import {
   comparePartitions,
   type TopicPartition,
   type LogPosition,
 } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { logBounds, type PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
-import type { ListOffsetsOptions } from "../../../libraries/client/admin/offsets.ts";
+import { logBounds, type PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
+import type { ListOffsetsOptions } from "../../../libraries/client/calls/offsets.ts";
 import { resolvePositions } from "../../selection/log-offsets.ts";
 
 /** The new position of a group in a partition: a position in the log, or relative to the committed offset. */

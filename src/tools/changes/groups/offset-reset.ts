@@ -1,8 +1,8 @@
 import { doneNoteOf, withDoneNote, type DoneNote } from "../../../common/records/done-note.ts";
-import { withDeadLetterMarks } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
-import { alterGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
-import { alterShareGroupOffsets } from "../../../libraries/client/admin/share-offsets.ts";
+import { withDeadLetterMarks } from "../../../libraries/client/calls/letter-offsets.ts";
+import { alterGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
+import { alterShareGroupOffsets } from "../../../libraries/client/calls/share-offsets.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
@@ -23,7 +23,7 @@ import {
   type GroupPosition,
 } from "./read-groups.ts";
 import { readLogs } from "./record-tally.ts";
-import { listLogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import { listLogBounds } from "../../../libraries/client/calls/log-positions.ts";
 import { outdated } from "../confirmation.ts";
 import { commandLine, requestOf, type Undo } from "../declared/declaration.ts";
 import { seekOffsets, seekText } from "../declared/groups.ts";

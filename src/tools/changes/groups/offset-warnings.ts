@@ -1,14 +1,14 @@
 /** Says which records a group skips or processes again if its offsets are moved or deleted. */
 import type { ReadPartition } from "../../admin/counting/count-logs.ts";
 import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
 import { possiblePrograms } from "../../../libraries/client/admin/stream-programs/program-names.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { shellWord } from "../../../common/core/shell-word.ts";
 import { offsetRisks } from "../risks/copy-risks.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import type { OffsetMove } from "./offset-moves.ts";
 import { isShareGroup, type FoundGroup, type GroupPosition } from "./read-groups.ts";

@@ -1,26 +1,26 @@
-import { withoutDeadLetterTopics } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
+import { withoutDeadLetterTopics } from "../../../libraries/client/calls/letter-offsets.ts";
 import {
   describeGroups,
   type AnyGroupDescription,
-} from "../../../libraries/client/admin/describe-groups.ts";
+} from "../../../libraries/client/calls/describe-groups.ts";
 import {
   listGroupOffsets,
   type CommitReport,
-} from "../../../libraries/client/admin/group-offsets.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
-import type { Outcome } from "../../../libraries/client/admin/outcome.ts";
-import { expectedError } from "../../../libraries/client/admin/requests/settle.ts";
+} from "../../../libraries/client/calls/group-offsets.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
+import type { Outcome } from "../../../libraries/client/calls/outcome.ts";
+import { expectedError } from "../../../libraries/client/calls/requests/settle.ts";
 import {
   listShareGroupOffsets,
   type ShareGroupOffset,
-} from "../../../libraries/client/admin/share-offsets.ts";
+} from "../../../libraries/client/calls/share-offsets.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { KafkaError } from "../../../libraries/client/errors.ts";
+import type { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { Change } from "../plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
-import { beginningAtEarliest } from "../../../libraries/client/admin/share-beginning.ts";
+import { beginningAtEarliest } from "../../../libraries/client/calls/share-beginning.ts";
 
 /** How far a group is in a partition: its committed offset, or the start offset of a share group. */
 export interface GroupPosition extends PartitionOffset, CommitReport {

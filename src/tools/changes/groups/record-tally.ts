@@ -1,5 +1,5 @@
 /** Counts the records on both sides of a group's position, and sums them up for a warning. */
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import { countLogs, type ReadPartition } from "../../admin/counting/count-logs.ts";
 import { RecordCounter } from "../../admin/counting/record-counter.ts";
 import {
@@ -11,7 +11,7 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { nameList } from "../risks/name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import type { GroupPosition } from "./read-groups.ts";
 

@@ -6,7 +6,7 @@ import { choosePartitions, chosenAmong, type PartitionNumbers } from "../input/p
 import { resolveAge } from "../input/position.ts";
 import type { OffsetTarget, WantedOffset } from "./offset-moves.ts";
 import { pushAll } from "../../../common/core/lists.ts";
-import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
+import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
 
 export interface ResetFacts {
   /** The partitions that move if the input names none. */

@@ -5,9 +5,9 @@
 import { unlessThrown } from "../../../common/core/errors.ts";
 import { ipAddressText, parseIpAddress } from "../../../common/core/ip-address.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";
-import type { AclBinding, NewAcl } from "../../../libraries/client/admin/acls.ts";
+import type { AclBinding, NewAcl } from "../../../libraries/client/calls/acls.ts";
 import { RESOURCE_OPERATIONS } from "../../admin/names/resource-operations.ts";
-import { named, prefixed, quotedName } from "../../../libraries/client/permissions.ts";
+import { named, prefixed, quotedName } from "../../../libraries/client/errors/permissions.ts";
 import { ACL_ROLES } from "../../admin/names/acl-roles.ts";
 import {
   hasTopicCharacters,

@@ -1,4 +1,4 @@
-import { CAUSE_ID } from "../../../libraries/client/failures/cause.ts";
+import { CAUSE_ID } from "../../../libraries/client/diagnostics/cause.ts";
 import { BadRequest, fields, text, whole } from "./checks.ts";
 
 export type RecordPosition = ReturnType<typeof positionFields>;

@@ -1,5 +1,5 @@
 /** Checks the names that brokers and registries store without a check. What exists under another name can still be deleted. */
-import { quotedName } from "../../../libraries/client/permissions.ts";
+import { quotedName } from "../../../libraries/client/errors/permissions.ts";
 import { isUserPattern, STRAY_TEXT } from "../../admin/names/acl-spelling.ts";
 import { BadRequest } from "./checks.ts";
 

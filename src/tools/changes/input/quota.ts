@@ -1,7 +1,7 @@
 /** Reads the entity and the values of quotas. */
 import { parseBytes } from "../../../common/core/byte-units.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";
-import type { QuotaEntity } from "../../../libraries/client/admin/quotas.ts";
+import type { QuotaEntity } from "../../../libraries/client/calls/quotas.ts";
 import { BadRequest, mapOf, object, oneOf, text } from "./checks.ts";
 
 export const QUOTAS = [

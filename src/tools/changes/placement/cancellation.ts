@@ -1,6 +1,6 @@
 import { revertMoves } from "./revert-moves.ts";
-import { listPartitionReassignments } from "../../../libraries/client/admin/reassignments.ts";
-import { alterReplicaLogDirs } from "../../../libraries/client/admin/log-dirs.ts";
+import { listPartitionReassignments } from "../../../libraries/client/calls/reassignments.ts";
+import { alterReplicaLogDirs } from "../../../libraries/client/calls/log-dirs.ts";
 import type { Cluster, CallOptions } from "../../../libraries/client/cluster/cluster.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { difference, type Change, type Plan } from "../plan.ts";

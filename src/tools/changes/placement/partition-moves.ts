@@ -2,15 +2,15 @@
 import { sum, largest } from "../../../common/core/lists.ts";
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { UnsupportedError } from "../../../libraries/client/errors.ts";
-import { describeLogDirs } from "../../../libraries/client/admin/log-dirs.ts";
-import type { PartitionOutcome } from "../../../libraries/client/admin/outcome.ts";
+import { UnsupportedError } from "../../../libraries/client/errors/errors.ts";
+import { describeLogDirs } from "../../../libraries/client/calls/log-dirs.ts";
+import type { PartitionOutcome } from "../../../libraries/client/calls/outcome.ts";
 import {
   alterPartitionReassignments,
   listPartitionReassignments,
   type OngoingReassignment,
   type Reassignment,
-} from "../../../libraries/client/admin/reassignments.ts";
+} from "../../../libraries/client/calls/reassignments.ts";
 import type { MoveGoal } from "./plan/plan-types.ts";
 
 /** A change of the brokers that have replicas. */

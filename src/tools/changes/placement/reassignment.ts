@@ -1,11 +1,11 @@
 import {
   alterPartitionReassignments,
   type ReassignOptions,
-} from "../../../libraries/client/admin/reassignments.ts";
+} from "../../../libraries/client/calls/reassignments.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { difference, type Change, type Plan } from "../plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import type { Observation } from "./loop/observation.ts";
 import { Observer } from "./loop/observer.ts";

@@ -2,15 +2,15 @@
 import { smallest } from "../../../common/core/lists.ts";
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { describeCluster } from "../../../libraries/client/admin/brokers.ts";
-import { ConfigResourceType } from "../../../libraries/client/admin/config-values.ts";
+import { describeCluster } from "../../../libraries/client/calls/brokers.ts";
+import { ConfigResourceType } from "../../../libraries/client/calls/config-values.ts";
 import {
   alterConfigs,
   describeConfigs,
   type ConfigAlteration,
-} from "../../../libraries/client/admin/configs.ts";
-import { checkOutcomes, valuesOf } from "../../../libraries/client/admin/outcome.ts";
-import type { OngoingReassignment } from "../../../libraries/client/admin/reassignments.ts";
+} from "../../../libraries/client/calls/configs.ts";
+import { checkOutcomes, valuesOf } from "../../../libraries/client/calls/outcome.ts";
+import type { OngoingReassignment } from "../../../libraries/client/calls/reassignments.ts";
 import {
   FOLLOWER_RATE,
   FOLLOWER_REPLICAS,

@@ -1,17 +1,17 @@
 /** Cancels moves and restores the order of their replicas, because the first replica is the preferred leader. */
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import {
   describeTopics,
   type PartitionDescription,
-} from "../../../libraries/client/admin/describe-topics.ts";
-import type { PartitionOutcome } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/describe-topics.ts";
+import type { PartitionOutcome } from "../../../libraries/client/calls/outcome.ts";
 import {
   listPartitionReassignments,
   type OngoingReassignment,
-} from "../../../libraries/client/admin/reassignments.ts";
-import { expectedError } from "../../../libraries/client/admin/requests/settle.ts";
+} from "../../../libraries/client/calls/reassignments.ts";
+import { expectedError } from "../../../libraries/client/calls/requests/settle.ts";
 import { cancelMoves, reassignKeepingFactor } from "./partition-moves.ts";
 
 export interface RevertedMoves {

@@ -1,8 +1,8 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import { type LogBounds, listLogBounds } from "../../../libraries/client/admin/log-positions.ts";
-import type { TopicDescription } from "../../../libraries/client/admin/describe-topics.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { type LogBounds, listLogBounds } from "../../../libraries/client/calls/log-positions.ts";
+import type { TopicDescription } from "../../../libraries/client/calls/describe-topics.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 
 /** The offsets of a partition from `first` up to, but without, `end`. */

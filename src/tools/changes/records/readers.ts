@@ -1,13 +1,13 @@
 /** Finds the groups that read topics, with one request for a hundred groups. */
-import { ownerOfRerunGroup } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { ownerOfRerunGroup } from "../../../libraries/client/failures/rerun-group.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { listShareGroupOffsets } from "../../../libraries/client/admin/share-offsets.ts";
-import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
-import { describeBrokers } from "../../../libraries/client/admin/brokers.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import { listGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { listShareGroupOffsets } from "../../../libraries/client/calls/share-offsets.ts";
+import { describeGroups } from "../../../libraries/client/calls/describe-groups.ts";
+import { describeBrokers } from "../../../libraries/client/calls/brokers.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 
 /** A group with an offset or a member in a topic. */

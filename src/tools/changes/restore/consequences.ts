@@ -1,5 +1,5 @@
 /** Counts what a restore means for the application that has continued since the restored time. */
-import type { LogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import type { LogBounds } from "../../../libraries/client/calls/log-positions.ts";
 import { possiblePrograms } from "../../../libraries/client/admin/stream-programs/program-names.ts";
 import { METADATA_PREFIX } from "../../../libraries/client/admin/stream-programs/rebuild-offsets.ts";
 import { marksDeadLetterTopic } from "../../../libraries/client/failures/commit-note.ts";

@@ -1,6 +1,6 @@
 /** Finds records that a topic had already deleted when it was saved, in the recovery points before that. */
 import { describeBackup } from "../../admin/backup.ts";
-import type { LogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import type { LogBounds } from "../../../libraries/client/calls/log-positions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { SavedTopic, TopicRead } from "../../../common/protocol/saved-topic.ts";

@@ -1,8 +1,8 @@
 /** Plans to append the newer records that a restore has removed from a topic. */
 import { copyCommand } from "./remedies.ts";
-import { describeConfigs } from "../../../libraries/client/admin/configs.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { only } from "../../../libraries/client/admin/outcome.ts";
+import { describeConfigs } from "../../../libraries/client/calls/configs.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { only } from "../../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { MIB } from "../../../libraries/client/options/kinds.ts";
 import { WRITE_LARGE_RECORDS } from "../../../libraries/client/options/topic-limits.ts";

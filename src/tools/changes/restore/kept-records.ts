@@ -2,9 +2,9 @@
  * Appends removed records to their topic, each at most once. A header names the origin of each copy, so the topic itself says
  * how far an interrupted command has come.
  */
-import { logBounds } from "../../../libraries/client/admin/log-positions.ts";
+import { logBounds } from "../../../libraries/client/calls/log-positions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { kafkaError } from "../../../libraries/client/errors.ts";
+import { kafkaError } from "../../../libraries/client/errors/errors.ts";
 import { partitionOfKey } from "../../../libraries/client/producer/batches/partitioner.ts";
 import { copyOfRecord, type SourceRecord } from "../copies/record-copy.ts";
 import type { RawRecord } from "../../../libraries/client/producer/records/producer-record.ts";

@@ -1,10 +1,10 @@
 /** Collects what has happened to a topic since the state that a restore returns. */
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { sourcesIn } from "../../../common/core/restored-topic.ts";
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../../common/protocol/topic-restore.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import {
   consequencesOf,

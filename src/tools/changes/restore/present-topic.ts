@@ -1,18 +1,18 @@
 /** Reads a topic and the progress of its groups as they are now, of which a recovery point knows nothing. */
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { listGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
 import {
   logBounds,
   type LogBounds,
   type PartitionOffset,
-} from "../../../libraries/client/admin/log-positions.ts";
-import { only } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/log-positions.ts";
+import { only } from "../../../libraries/client/calls/outcome.ts";
 import {
   describeRestored,
   type RestoredTopic,
-} from "../../../libraries/client/admin/restored-topics.ts";
-import { listShareGroupOffsets } from "../../../libraries/client/admin/share-offsets.ts";
+} from "../../../libraries/client/calls/restored-topics.ts";
+import { listShareGroupOffsets } from "../../../libraries/client/calls/share-offsets.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { readRanges } from "../../../libraries/client/consumer/read-ranges.ts";
 import { READ_LARGE_BATCHES } from "../../../libraries/client/options/topic-limits.ts";

@@ -1,5 +1,5 @@
 /** Finds the records that restores have removed from a topic, in the recovery points that still have them. */
-import type { LogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import type { LogBounds } from "../../../libraries/client/calls/log-positions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { commandFor } from "../../../common/core/shell-word.ts";

@@ -1,6 +1,6 @@
 /** Reads a topic of a recovery point through a broker, because clients have no access to the bucket. */
 import { requestBackup } from "../../admin/backup.ts";
-import type { LogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import type { LogBounds } from "../../../libraries/client/calls/log-positions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { READ_LARGE_BATCHES } from "../../../libraries/client/options/topic-limits.ts";
 import { BackupAction } from "../../../common/protocol/backup-request.ts";

@@ -1,7 +1,7 @@
 /** Finds the offsets below which two versions of a topic have the same records. All later records of a version are its own. */
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
-import { byLeader } from "../../../libraries/client/admin/requests/routes.ts";
-import { resultOf } from "../../../libraries/client/admin/requests/settle.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
+import { byLeader } from "../../../libraries/client/calls/requests/routes.ts";
+import { resultOf } from "../../../libraries/client/calls/requests/settle.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { offsetForLeaderEpochCall } from "../../../libraries/client/consumer/positions/epoch-ends.ts";
 import { largest } from "../../../common/core/lists.ts";

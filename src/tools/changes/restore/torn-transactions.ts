@@ -1,8 +1,8 @@
 /** Finds the transactions that a restore has aborted. If one committed later, its earlier records are lost too. */
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
-import { byLeader } from "../../../libraries/client/admin/requests/routes.ts";
-import { resultOf } from "../../../libraries/client/admin/requests/settle.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
+import { byLeader } from "../../../libraries/client/calls/requests/routes.ts";
+import { resultOf } from "../../../libraries/client/calls/requests/settle.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { fetchByNameCall } from "../../../libraries/client/consumer/fetching/fetch-request.ts";
 import { IsolationLevel } from "../../../common/protocol/constants.ts";

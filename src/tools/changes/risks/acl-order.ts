@@ -1,5 +1,5 @@
 import { pushAll } from "../../../common/core/lists.ts";
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
 import { AclPatterns } from "./acl-patterns.ts";
 import { aclsAfter, type AclEdit, type AclState } from "./acl-state.ts";
 

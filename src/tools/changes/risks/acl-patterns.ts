@@ -1,4 +1,4 @@
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
 
 /** The resource patterns of some ACLs. Two patterns share a resource only if one of them contains the other. */
 export class AclPatterns {

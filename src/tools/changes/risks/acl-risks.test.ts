@@ -8,8 +8,8 @@ import {
   ResourceType,
 } from "../../../common/protocol/constants.ts";
 import { StandardAuthorizer } from "../../../common/security/authorizer/standard-authorizer.ts";
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
-import { aclOperations } from "../../../libraries/client/admin/names/acl-operations.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
+import { aclOperations } from "../../../libraries/client/calls/names/acl-operations.ts";
 import { aclKey, aclName, resourceText } from "../../admin/names/acl-text.ts";
 import { aclSteps, REQUEST_ACLS_MAX } from "./acl-order.ts";
 import { aclRisks } from "./acl-risks.ts";

@@ -1,5 +1,5 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
 import { unlessThrown } from "../../../common/core/errors.ts";
 import {
   checkedHost,
@@ -15,7 +15,7 @@ import { AclPatterns } from "./acl-patterns.ts";
 import { aclsAfter, aclsWithout, readAclState, type AclEdit, type AclState } from "./acl-state.ts";
 import { clusterLosers } from "./cluster-access.ts";
 import { sentenceAbout } from "./name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "./optional-reads.ts";
 import { listAcls } from "../../admin/list-acls.ts";
 

@@ -1,5 +1,5 @@
 import { ownLoginOf, type Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
 import { aclKey } from "../../admin/names/acl-text.ts";
 import { liveBrokers, readSettings } from "./optional-reads.ts";
 

@@ -1,7 +1,7 @@
 import { parseConnectionOverrides } from "../../../common/core/connection-overrides.ts";
 import { parseIpAddress } from "../../../common/core/ip-address.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { ConfigChange, ConfigResource } from "../../../libraries/client/admin/configs.ts";
+import type { ConfigChange, ConfigResource } from "../../../libraries/client/calls/configs.ts";
 import { sentenceAbout } from "./name-list.ts";
 import { liveBrokers, readSettings } from "./optional-reads.ts";
 

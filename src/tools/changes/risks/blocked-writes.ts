@@ -1,8 +1,8 @@
 /** A higher `min.insync.replicas` loses no records, but it can lock producers out. */
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import { sentenceAbout } from "./name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "./optional-reads.ts";
 import type { SettingRisk, ValueOf } from "./setting-risks.ts";
 

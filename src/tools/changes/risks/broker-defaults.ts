@@ -1,12 +1,12 @@
 /** A setting of brokers has the risks of the topics' setting, for all topics without a value of their own. */
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { ConfigChange, ConfigResource } from "../../../libraries/client/admin/configs.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import type { ConfigChange, ConfigResource } from "../../../libraries/client/calls/configs.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import { blockedWriteRisks, MIN_INSYNC, raiseOf } from "./blocked-writes.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import { keptImportRisks } from "./kept-imports.ts";
 import { nameList } from "./name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY, liveBrokers, readSettings, type Settings } from "./optional-reads.ts";
 import { newValue, valueRisk, type SettingRisk, type ValueOf } from "./setting-risks.ts";
 

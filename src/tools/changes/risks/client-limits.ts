@@ -1,9 +1,9 @@
 /** Quotas and limits of connections that can lock clients out. */
 import { bytesText } from "../../../common/core/quantity-text.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { ConfigChange, ConfigResource } from "../../../libraries/client/admin/configs.ts";
+import type { ConfigChange, ConfigResource } from "../../../libraries/client/calls/configs.ts";
 import { isMisspeltUser } from "../../admin/names/acl-spelling.ts";
-import type { QuotaAlteration } from "../../../libraries/client/admin/quotas.ts";
+import type { QuotaAlteration } from "../../../libraries/client/calls/quotas.ts";
 import { liveBrokers, readSettings } from "./optional-reads.ts";
 
 /** About the largest batch that a broker accepts by default. */

@@ -1,6 +1,6 @@
 /** Finds the users who lose a permission on the cluster, such as the one to change ACLs. */
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
-import type { AclOperation } from "../../../libraries/client/admin/names/acl-operations.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
+import type { AclOperation } from "../../../libraries/client/calls/names/acl-operations.ts";
 import { ALL_USERS } from "../../admin/names/acl-text.ts";
 import { concernsOperation } from "../../admin/names/resource-operations.ts";
 import { aclsAfter, type AclEdit, type AclState } from "./acl-state.ts";

@@ -1,8 +1,8 @@
 /** Offsets and partitions can have another meaning in the topic or cluster to which they are copied. */
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import { readDeadLetter } from "../../../libraries/client/failures/letter-formats.ts";
 import { partitionOfKey } from "../../../libraries/client/producer/batches/partitioner.ts";
 import { copyOfRecord, type SourceRecord } from "../copies/record-copy.ts";

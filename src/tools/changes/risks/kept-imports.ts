@@ -1,8 +1,8 @@
 /** Moldau keeps an import of expired records only while `retention.ms` is not set, so even a longer retention can delete it. */
 import { largest } from "../../../common/core/lists.ts";
 import { durationText } from "../../../common/core/quantity-text.ts";
-import { listOffsets } from "../../../libraries/client/admin/offsets.ts";
-import { orUnknown, readRetentions } from "../../../libraries/client/admin/topic-retention.ts";
+import { listOffsets } from "../../../libraries/client/calls/offsets.ts";
+import { orUnknown, readRetentions } from "../../../libraries/client/calls/topic-retention.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { listTopicRanges } from "../records/offset-ranges.ts";
 import { nameList } from "./name-list.ts";

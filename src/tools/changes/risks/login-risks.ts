@@ -2,9 +2,9 @@ import { ownLoginOf, type Cluster } from "../../../libraries/client/cluster/clus
 import {
   describeUserScramCredentials,
   type ScramAlteration,
-} from "../../../libraries/client/admin/scram-users.ts";
+} from "../../../libraries/client/calls/scram-users.ts";
 import { sentenceAbout } from "./name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "./optional-reads.ts";
 
 /** The warnings for passwords that are replaced, deleted or left valid. A password that cannot be looked up counts as present. */

@@ -1,9 +1,9 @@
 /** An assessment must neither fail nor hold up a change, so its reads are brief and can have no result. */
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { ConfigEntry } from "../../../libraries/client/admin/config-values.ts";
-import { describeConfigs, type ConfigResource } from "../../../libraries/client/admin/configs.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import type { ConfigEntry } from "../../../libraries/client/calls/config-values.ts";
+import { describeConfigs, type ConfigResource } from "../../../libraries/client/calls/configs.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 
 export const BRIEFLY = { timeoutMs: 5000 } as const;
 export const TOPICS_PER_READ_MAX = 500;

@@ -1,7 +1,7 @@
 /** Finds the changes of a topic's settings after which brokers can delete, lose or refuse records that they keep today. */
-import type { ConfigEntry } from "../../../libraries/client/admin/config-values.ts";
-import type { ConfigChange } from "../../../libraries/client/admin/configs.ts";
-import { isSameValue } from "../../../libraries/client/admin/ensure.ts";
+import type { ConfigEntry } from "../../../libraries/client/calls/config-values.ts";
+import type { ConfigChange } from "../../../libraries/client/calls/configs.ts";
+import { isSameValue } from "../../../libraries/client/calls/ensure.ts";
 import { bytesText } from "../../../common/core/quantity-text.ts";
 
 /** The value of a setting; `undefined` if the broker does not tell. */

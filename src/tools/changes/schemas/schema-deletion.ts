@@ -3,7 +3,7 @@ import { countText } from "../../../common/core/quantity-text.ts";
 import { orMissing, type RegistryClient } from "../../../common/schemas/registry-client.ts";
 import { readTopicLogs, recordsBetween } from "../groups/record-tally.ts";
 import { difference, type Change, type Outcome, type Plan } from "../plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { registrySubjects, UNSAVED_REGISTRY } from "../undo.ts";
 import { commandLine, requestOf } from "../declared/declaration.ts";
 import { restoreSchema } from "../declared/schemas.ts";

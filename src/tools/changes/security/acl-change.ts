@@ -4,7 +4,7 @@ import {
   type AclBinding,
   type AclFilter,
   type NewAcl,
-} from "../../../libraries/client/admin/acls.ts";
+} from "../../../libraries/client/calls/acls.ts";
 import { aclKey, aclName } from "../../admin/names/acl-text.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
@@ -12,7 +12,7 @@ import type { Change, Outcome, Plan } from "../plan.ts";
 import { isDenial } from "../risks/acl-order.ts";
 import { assessAcls } from "../risks/acl-risks.ts";
 import { sentenceAbout } from "../risks/name-list.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import { aclDigest, readAppliedAcls } from "./applied-acls.ts";
 import { requestOf, type Undo } from "../declared/declaration.ts";

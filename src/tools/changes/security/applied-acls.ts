@@ -3,9 +3,9 @@
  * once. Otherwise the restart of any node would give back a permission that an operator has revoked.
  */
 import { hash } from "node:crypto";
-import type { AclBinding } from "../../../libraries/client/admin/acls.ts";
-import { alterConfigs, describeConfigs } from "../../../libraries/client/admin/configs.ts";
-import { valuesOf } from "../../../libraries/client/admin/outcome.ts";
+import type { AclBinding } from "../../../libraries/client/calls/acls.ts";
+import { alterConfigs, describeConfigs } from "../../../libraries/client/calls/configs.ts";
+import { valuesOf } from "../../../libraries/client/calls/outcome.ts";
 import type { Cluster, CallOptions } from "../../../libraries/client/cluster/cluster.ts";
 import {
   ALL_APPLIED_ACLS,

@@ -4,7 +4,7 @@ import {
   type ClientQuotas,
   type QuotaAlteration,
   type QuotaEntity,
-} from "../../../libraries/client/admin/quotas.ts";
+} from "../../../libraries/client/calls/quotas.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { difference, type Change, type Plan, type PlanOptions } from "../plan.ts";
 import { quotaRisks } from "../risks/client-limits.ts";

@@ -1,8 +1,8 @@
-import type { Outcome } from "../../../libraries/client/admin/outcome.ts";
+import type { Outcome } from "../../../libraries/client/calls/outcome.ts";
 import {
   alterUserScramCredentials,
   type ScramAlteration,
-} from "../../../libraries/client/admin/scram-users.ts";
+} from "../../../libraries/client/calls/scram-users.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 
 /**

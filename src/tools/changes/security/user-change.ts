@@ -2,15 +2,15 @@ import {
   describeUserScramCredentials,
   type ScramAlteration,
   type ScramMechanism,
-} from "../../../libraries/client/admin/scram-users.ts";
+} from "../../../libraries/client/calls/scram-users.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { difference, type Change, type Outcome, type Plan, type PlanOptions } from "../plan.ts";
 import { assessLogins } from "../risks/login-risks.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY, liveBrokers } from "../risks/optional-reads.ts";
 import { alterCredentials } from "./scram-credentials.ts";
 import { NEW_USER_ITERATIONS } from "../../../common/core/scram-iterations.ts";
-import { describeConfigs } from "../../../libraries/client/admin/configs.ts";
+import { describeConfigs } from "../../../libraries/client/calls/configs.ts";
 import { requestOf } from "../declared/declaration.ts";
 import { changeUser } from "../declared/security.ts";
 import { BadRequest } from "../input/checks.ts";

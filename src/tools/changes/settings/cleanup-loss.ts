@@ -1,10 +1,10 @@
 /** Counts the records that retention and compaction can remove once a topic has new settings. */
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { listOffsets, type OffsetPlace } from "../../../libraries/client/admin/offsets.ts";
-import { describeLogDirs } from "../../../libraries/client/admin/log-dirs.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { listOffsets, type OffsetPlace } from "../../../libraries/client/calls/offsets.ts";
+import { describeLogDirs } from "../../../libraries/client/calls/log-dirs.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY, readSettings } from "../risks/optional-reads.ts";
 import { readTopicDefaults } from "../risks/broker-defaults.ts";
 import { valuesOfTopic, valueRisk, type ValueOf } from "../risks/setting-risks.ts";

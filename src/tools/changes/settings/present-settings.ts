@@ -6,8 +6,8 @@ import {
   type ConfigAlteration,
   changesIn,
   describeConfigs,
-} from "../../../libraries/client/admin/configs.ts";
-import type { ConfigEntry, ConfigSource } from "../../../libraries/client/admin/config-values.ts";
+} from "../../../libraries/client/calls/configs.ts";
+import type { ConfigEntry, ConfigSource } from "../../../libraries/client/calls/config-values.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { type Settings, TOPICS_PER_READ_MAX } from "../risks/optional-reads.ts";
 import { RISKY_SETTINGS, newValue } from "../risks/setting-risks.ts";

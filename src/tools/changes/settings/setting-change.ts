@@ -1,6 +1,6 @@
-import { chunksOf } from "../../../libraries/client/admin/requests/routes.ts";
+import { chunksOf } from "../../../libraries/client/calls/requests/routes.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { type ConfigAlteration, alterConfigs } from "../../../libraries/client/admin/configs.ts";
+import { type ConfigAlteration, alterConfigs } from "../../../libraries/client/calls/configs.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import {
   type Plan,
@@ -17,7 +17,7 @@ import {
   ownSource,
   settingDifferences,
 } from "./present-settings.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../admin/names/internal-topics.ts";

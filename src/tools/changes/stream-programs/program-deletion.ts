@@ -6,7 +6,7 @@ import { lostStateWarnings, topicDeletions } from "../groups/internal-topics.ts"
 import type { GroupChange } from "../groups/read-groups.ts";
 import { processed, readLogs, RecordTally } from "../groups/record-tally.ts";
 import { applyPlan, openChanges, ownSubject, type Outcome } from "../plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { deleteProgram, offsetsBeforeReset, topicsOfProgram } from "./reset-program.ts";
 
 /** Plans to delete streams groups and programs of `moldau/streams`, each with its internal topics. */

@@ -1,7 +1,7 @@
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
 import type { OffsetTarget, WantedOffset } from "../groups/offset-moves.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
 import type { FoundProgram } from "../../../libraries/client/admin/stream-programs/find-programs.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { nameOfPartition } from "../../../common/core/topic-partition.ts";

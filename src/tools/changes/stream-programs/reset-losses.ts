@@ -1,10 +1,10 @@
 /** Finds the states that a reset deletes although the remaining input cannot rebuild them. */
 import { countText } from "../../../common/core/quantity-text.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { ConfigResourceType } from "../../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../../libraries/client/admin/configs.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { logBounds } from "../../../libraries/client/admin/log-positions.ts";
+import { ConfigResourceType } from "../../../libraries/client/calls/config-values.ts";
+import { describeConfigs } from "../../../libraries/client/calls/configs.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { logBounds } from "../../../libraries/client/calls/log-positions.ts";
 import type { OffsetMove } from "../groups/offset-moves.ts";
 import type { FoundProgram } from "../../../libraries/client/admin/stream-programs/find-programs.ts";
 import type { OutlineStep } from "../../../libraries/client/admin/stream-programs/rebuild-format.ts";
@@ -16,7 +16,7 @@ import {
   type StoredManifest,
 } from "../../../libraries/client/admin/stream-programs/stored-manifest.ts";
 import { dataIn } from "../../../libraries/client/admin/stream-programs/latest-values.ts";
-import { describeRestored } from "../../../libraries/client/admin/restored-topics.ts";
+import { describeRestored } from "../../../libraries/client/calls/restored-topics.ts";
 import {
   decideLosses,
   describeGaps,

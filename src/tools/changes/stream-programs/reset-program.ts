@@ -1,14 +1,14 @@
-import { checkOutcomes } from "../../../libraries/client/admin/outcome.ts";
+import { checkOutcomes } from "../../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { kafkaError, type KafkaErrorCode } from "../../../libraries/client/errors.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { kafkaError, type KafkaErrorCode } from "../../../libraries/client/errors/errors.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import {
   alterGroupOffsets,
   deleteGroupOffsets,
-} from "../../../libraries/client/admin/group-offsets.ts";
-import { deleteGroups } from "../../../libraries/client/admin/groups.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
-import { deleteTopics } from "../../../libraries/client/admin/topics.ts";
+} from "../../../libraries/client/calls/group-offsets.ts";
+import { deleteGroups } from "../../../libraries/client/calls/groups.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
+import { deleteTopics } from "../../../libraries/client/calls/topics.ts";
 import { groupOfProgram } from "../../../libraries/client/admin/stream-programs/describe-program.ts";
 import {
   findProgram,
@@ -35,7 +35,7 @@ import {
   noteForReset,
   writeKeys,
 } from "../../../libraries/client/admin/stream-programs/write-manifest.ts";
-import { missingPermission } from "../../../libraries/client/missing-permission.ts";
+import { missingPermission } from "../../../libraries/client/errors/missing-permission.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 
 export const ALREADY_GONE: readonly KafkaErrorCode[] = [

@@ -1,12 +1,12 @@
 /** Resets some steps of a stopped program, and keeps the state of the others. */
-import { checkOutcomes } from "../../../libraries/client/admin/outcome.ts";
+import { checkOutcomes } from "../../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { invalidArgument } from "../../../libraries/client/options/options.ts";
 import {
   alterGroupOffsets,
   deleteGroupOffsets,
-} from "../../../libraries/client/admin/group-offsets.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
+} from "../../../libraries/client/calls/group-offsets.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
 import {
   decideOffsets,
   decideScope,

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { describeRestored } from "../../../libraries/client/admin/restored-topics.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { describeRestored } from "../../../libraries/client/calls/restored-topics.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import { type Plan, type Change, difference, failedBy, UNCHANGED } from "../plan.ts";
 import { type SettingChange, planSettings } from "../settings/setting-change.ts";
 

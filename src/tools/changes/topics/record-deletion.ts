@@ -1,11 +1,11 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import {
   deleteRecords,
   type RecordsToDelete,
   type DeletedRecords,
-} from "../../../libraries/client/admin/offsets.ts";
+} from "../../../libraries/client/calls/offsets.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../admin/names/internal-topics.ts";
 import {
@@ -20,7 +20,7 @@ import {
 import { listTopicRanges, countOffsets, type OffsetRange } from "../records/offset-ranges.ts";
 import { countLosses } from "../records/record-loss.ts";
 import { policyRefusals } from "./topic-change.ts";
-import { PartitionIndex } from "../../../libraries/client/admin/requests/partition-index.ts";
+import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 

@@ -1,14 +1,14 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import type { ConfigChange } from "../../../libraries/client/admin/configs.ts";
+import type { ConfigChange } from "../../../libraries/client/calls/configs.ts";
 import {
   describeTopics,
   type TopicDescription,
-} from "../../../libraries/client/admin/describe-topics.ts";
+} from "../../../libraries/client/calls/describe-topics.ts";
 import {
   createPartitions,
   type NewPartitions,
   type ValidateOption,
-} from "../../../libraries/client/admin/topics.ts";
+} from "../../../libraries/client/calls/topics.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../admin/names/internal-topics.ts";
 import {

@@ -1,4 +1,4 @@
-import type { KafkaError } from "../../../libraries/client/errors.ts";
+import type { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { lossOf } from "../../admin/names/internal-topics.ts";

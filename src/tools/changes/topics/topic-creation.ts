@@ -3,7 +3,7 @@ import {
   createTopics,
   type NewTopic,
   type CreatedTopic,
-} from "../../../libraries/client/admin/topics.ts";
+} from "../../../libraries/client/calls/topics.ts";
 import {
   type Plan,
   type PlanOptions,

@@ -1,7 +1,7 @@
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { deleteTopics } from "../../../libraries/client/admin/topics.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { deleteTopics } from "../../../libraries/client/calls/topics.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../admin/names/internal-topics.ts";
 import { type Plan, type PlanOptions, difference, ownSubject } from "../plan.ts";

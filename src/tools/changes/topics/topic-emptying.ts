@@ -3,8 +3,8 @@ import { countText } from "../../../common/core/quantity-text.ts";
 import {
   describeTopics,
   type TopicDescription,
-} from "../../../libraries/client/admin/describe-topics.ts";
-import { deleteRecords } from "../../../libraries/client/admin/offsets.ts";
+} from "../../../libraries/client/calls/describe-topics.ts";
+import { deleteRecords } from "../../../libraries/client/calls/offsets.ts";
 import { topicOwners } from "../../admin/stream-programs/topic-owners.ts";
 import { lossOf } from "../../admin/names/internal-topics.ts";
 import {

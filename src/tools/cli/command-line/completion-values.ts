@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
-import { describeUserScramCredentials } from "../../../libraries/client/admin/scram-users.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import { listTransactions } from "../../../libraries/client/admin/transactions.ts";
+import { describeUserScramCredentials } from "../../../libraries/client/calls/scram-users.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import { listTransactions } from "../../../libraries/client/calls/transactions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import { connectionOptions } from "./common-options.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable, Writable } from "node:stream";
 import { test } from "node:test";
-import { clientError } from "../../../libraries/client/errors.ts";
+import { clientError } from "../../../libraries/client/errors/errors.ts";
 import { carryOut } from "./change-plan.ts";
 import type { ChangeOptions } from "../command-line/common-options.ts";
 import { ExitCode } from "../terminal/exit-code.ts";

@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import type { oauthBearerOidc } from "../../../libraries/client/oauth-bearer-oidc.ts";
+import type { oauthBearerOidc } from "../../../libraries/client/authentication/oauth-bearer-oidc.ts";
 import { readText } from "../files/read-file.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { parseJaas } from "../../../server/config/security/jaas.ts";

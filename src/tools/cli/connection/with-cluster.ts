@@ -5,7 +5,7 @@ import {
   type ConnectCall,
 } from "../../../libraries/client/cluster/cluster.ts";
 import { withHooks } from "../../../libraries/client/cluster/connection-hooks.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { createLogger, type Logger } from "../../../common/logging/logger.ts";
 import type { ConnectionOptions } from "../command-line/common-options.ts";
 import type { Call } from "../command-line/command.ts";

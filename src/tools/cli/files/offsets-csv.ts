@@ -1,6 +1,6 @@
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { splitLines } from "../../../common/core/text-encoding.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
 import { usageProblem } from "../terminal/problem.ts";
 
 /** Formats offsets as `topic,partition,offset` lines, as kafka-consumer-groups does. */

@@ -4,7 +4,7 @@ import {
   type AclOperationWord,
   type AclResourceWord,
 } from "../../changes/input/acl.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { planAclChange } from "../../changes/security/acl-change.ts";
 import {
   deleteAcls,
@@ -12,8 +12,8 @@ import {
   type AclBinding,
   type AclFilter,
   type NewAcl,
-} from "../../../libraries/client/admin/acls.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/acls.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";
 import { flag, text, texts } from "../command-line/option.ts";

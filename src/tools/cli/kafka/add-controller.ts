@@ -1,4 +1,4 @@
-import { addRaftVoter } from "../../../libraries/client/admin/quorum.ts";
+import { addRaftVoter } from "../../../libraries/client/calls/quorum.ts";
 import { metadataLogDirOf } from "../../../server/config/config-checks.ts";
 import { readEnvironment } from "../../../server/config/environment.ts";
 import { nodeListeners } from "../../../server/config/listeners.ts";

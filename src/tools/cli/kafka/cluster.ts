@@ -1,5 +1,5 @@
 import { planUnregistration } from "../../changes/cluster/unregistration.ts";
-import { describeCluster } from "../../../libraries/client/admin/brokers.ts";
+import { describeCluster } from "../../../libraries/client/calls/brokers.ts";
 import { apiOf } from "../../../common/protocol/apis.ts";
 import { command } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";

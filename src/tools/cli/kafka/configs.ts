@@ -6,24 +6,24 @@ import {
   ConfigResourceType,
   type ConfigEntry,
   type ConfigSource,
-} from "../../../libraries/client/admin/config-values.ts";
+} from "../../../libraries/client/calls/config-values.ts";
 import {
   describeConfigs,
   listConfigResources,
   type ConfigChange,
   type ConfigResource,
-} from "../../../libraries/client/admin/configs.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/configs.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
 import {
   describeClientQuotas,
   type ClientQuotas,
   type QuotaEntity,
-} from "../../../libraries/client/admin/quotas.ts";
+} from "../../../libraries/client/calls/quotas.ts";
 import {
   describeUserScramCredentials,
   type ScramAlteration,
   type ScramMechanism,
-} from "../../../libraries/client/admin/scram-users.ts";
+} from "../../../libraries/client/calls/scram-users.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";

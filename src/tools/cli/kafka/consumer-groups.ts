@@ -1,11 +1,11 @@
-import type { AnyGroupDescription } from "../../../libraries/client/admin/describe-groups.ts";
+import type { AnyGroupDescription } from "../../../libraries/client/calls/describe-groups.ts";
 import type {
   ConsumerGroupMember,
   GroupMember,
-} from "../../../libraries/client/admin/group-descriptions.ts";
-import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import { groupLagOf, type GroupLag } from "../../../libraries/client/admin/lag.ts";
+} from "../../../libraries/client/calls/group-descriptions.ts";
+import { listGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import { groupLagOf, type GroupLag } from "../../../libraries/client/calls/lag.ts";
 import { offsetsToEnd } from "../resources/group-lag.ts";
 import { assignmentText } from "../../admin/names/assignment-text.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";

@@ -1,9 +1,9 @@
 import { planFeatureUpdate } from "../../changes/cluster/feature-update.ts";
 import { planUnregistration } from "../../changes/cluster/unregistration.ts";
 import { planUncheckedVoterRemoval } from "../../changes/cluster/voter-change.ts";
-import { describeFeatures, type FeatureUpdate } from "../../../libraries/client/admin/features.ts";
-import { describeLogDirs } from "../../../libraries/client/admin/log-dirs.ts";
-import { describeMetadataQuorum } from "../../../libraries/client/admin/quorum.ts";
+import { describeFeatures, type FeatureUpdate } from "../../../libraries/client/calls/features.ts";
+import { describeLogDirs } from "../../../libraries/client/calls/log-dirs.ts";
+import { describeMetadataQuorum } from "../../../libraries/client/calls/quorum.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import {
   defaultFeatureLevel,

@@ -30,7 +30,7 @@ import {
   type OffsetReset,
 } from "../../changes/groups/offset-reset.ts";
 import { internalTopicsOfGroup } from "../../changes/groups/internal-topics.ts";
-import { kafkaError } from "../../../libraries/client/errors.ts";
+import { kafkaError } from "../../../libraries/client/errors/errors.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import { reportKeptTopics } from "./group-deletion.ts";
 import { runPlan, throwFirstError } from "./plans.ts";

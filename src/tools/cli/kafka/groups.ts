@@ -1,5 +1,5 @@
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import type { GroupType } from "../../../libraries/client/admin/names/group-types.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import type { GroupType } from "../../../libraries/client/calls/names/group-types.ts";
 import type { Options } from "../command-line/command.ts";
 import { flag, text } from "../command-line/option.ts";
 import { warnWith } from "../command-line/flag-rules.ts";

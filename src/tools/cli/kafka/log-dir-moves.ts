@@ -4,7 +4,7 @@ import {
   describeReplicaLogDirs,
   type Replica,
   type ReplicaMove,
-} from "../../../libraries/client/admin/log-dirs.ts";
+} from "../../../libraries/client/calls/log-dirs.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { sleep } from "../../../common/platform/waiting.ts";

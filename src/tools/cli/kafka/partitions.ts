@@ -2,20 +2,20 @@ import { planElection } from "../../changes/cluster/election.ts";
 import { planReassignment, type ReplicaChange } from "../../changes/placement/reassignment.ts";
 import { throttleLogDirs, throttleMoves } from "../../changes/placement/replication-throttle.ts";
 import { applyPlan, type Result } from "../../changes/plan.ts";
-import { orUnknown } from "../../../libraries/client/admin/topic-retention.ts";
-import { registeredBrokerIds } from "../../../libraries/client/admin/brokers.ts";
+import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
+import { registeredBrokerIds } from "../../../libraries/client/calls/brokers.ts";
 import {
   describeTopics,
   type TopicDescription,
-} from "../../../libraries/client/admin/describe-topics.ts";
-import { describeLogDirs, type ReplicaMove } from "../../../libraries/client/admin/log-dirs.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
-import { withTargets } from "../../../libraries/client/admin/target-replicas.ts";
+} from "../../../libraries/client/calls/describe-topics.ts";
+import { describeLogDirs, type ReplicaMove } from "../../../libraries/client/calls/log-dirs.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
+import { withTargets } from "../../../libraries/client/calls/target-replicas.ts";
 import {
   alterPartitionReassignments,
   listPartitionReassignments,
   type Reassignment,
-} from "../../../libraries/client/admin/reassignments.ts";
+} from "../../../libraries/client/calls/reassignments.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { placeReplicas } from "../../../server/controller/rules/replica-placer.ts";
 import { messageOf } from "../../../common/core/errors.ts";

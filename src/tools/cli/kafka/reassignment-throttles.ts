@@ -1,9 +1,9 @@
-import type { Replica } from "../../../libraries/client/admin/log-dirs.ts";
+import type { Replica } from "../../../libraries/client/calls/log-dirs.ts";
 import {
   clearBrokerThrottles,
   clearTopicThrottles,
 } from "../../changes/placement/replication-throttle.ts";
-import { listPartitionReassignments } from "../../../libraries/client/admin/reassignments.ts";
+import { listPartitionReassignments } from "../../../libraries/client/calls/reassignments.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { write, type Terminal } from "../terminal/terminal.ts";

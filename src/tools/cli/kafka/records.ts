@@ -1,10 +1,10 @@
 import { planRecordDeletion } from "../../changes/topics/record-deletion.ts";
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import {
   listOffsets,
   type OffsetPlace,
   type OffsetQuery,
-} from "../../../libraries/client/admin/offsets.ts";
+} from "../../../libraries/client/calls/offsets.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { Options } from "../command-line/command.ts";

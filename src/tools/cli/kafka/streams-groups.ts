@@ -1,14 +1,14 @@
 import type { FoundGroup } from "../../changes/groups/read-groups.ts";
-import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
-import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import { groupLagOf } from "../../../libraries/client/admin/lag.ts";
+import { describeGroups } from "../../../libraries/client/calls/describe-groups.ts";
+import { listGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import { groupLagOf } from "../../../libraries/client/calls/lag.ts";
 import { offsetsToEnd } from "../resources/group-lag.ts";
 import type {
   StreamsGroupDescription,
   StreamsTask,
   StreamsTasks,
-} from "../../../libraries/client/admin/streams-groups.ts";
+} from "../../../libraries/client/calls/streams-groups.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { flag, optionalText, texts, whole } from "../command-line/option.ts";

@@ -4,20 +4,20 @@ import { planTopicDeletion } from "../../changes/topics/topic-deletion.ts";
 import {
   ConfigResourceType,
   type ConfigEntry,
-} from "../../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../../libraries/client/admin/configs.ts";
+} from "../../../libraries/client/calls/config-values.ts";
+import { describeConfigs } from "../../../libraries/client/calls/configs.ts";
 import {
   describeTopics,
   listTopics,
   type PartitionDescription,
   type TopicDescription,
-} from "../../../libraries/client/admin/describe-topics.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/describe-topics.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
 import {
   withTargets,
   type TargetedPartition,
   type TargetedTopic,
-} from "../../../libraries/client/admin/target-replicas.ts";
+} from "../../../libraries/client/calls/target-replicas.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../command-line/command.ts";
 import { dryRunOption } from "../command-line/common-options.ts";

@@ -1,11 +1,11 @@
 import { planAbortAt, planAbortById } from "../../changes/cluster/transaction-abort.ts";
-import { describeTopics, listTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+import { describeTopics, listTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
 import {
   describeProducers,
   describeTransactions,
   listTransactions,
-} from "../../../libraries/client/admin/transactions.ts";
+} from "../../../libraries/client/calls/transactions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { dryRunOption } from "../command-line/common-options.ts";

@@ -1,6 +1,6 @@
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
 import type { Consumer } from "../../../libraries/client/consumer/consumer.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 

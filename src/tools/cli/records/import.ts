@@ -20,11 +20,11 @@ import {
 } from "./input.ts";
 import type { InputOptions } from "./record-maker.ts";
 import { untilStopped } from "./stoppable.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
-import { createTopics } from "../../../libraries/client/admin/topics.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
+import { createTopics } from "../../../libraries/client/calls/topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { refusalOf } from "../../../libraries/client/errors.ts";
-import { producerNeeds } from "../../../libraries/client/missing-permission.ts";
+import { refusalOf } from "../../../libraries/client/errors/errors.ts";
+import { producerNeeds } from "../../../libraries/client/errors/missing-permission.ts";
 import {
   CopyRetention,
   type Copy,

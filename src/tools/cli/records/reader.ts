@@ -10,7 +10,7 @@ import {
   pollRanges,
 } from "../../../libraries/client/consumer/read-ranges.ts";
 import type { ReadingRules } from "../../../libraries/client/consumer/state/consumer-context.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import type { OffsetSpans } from "../../selection/offset-spans.ts";
 import {
   awaitTransactions,

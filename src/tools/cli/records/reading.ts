@@ -1,7 +1,7 @@
 /** Finds the topics and the offsets that the options of a command describe. */
 import { type LogPosition, topicPartitionName } from "../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { CONSUMER_NEEDS } from "../../../libraries/client/missing-permission.ts";
+import { CONSUMER_NEEDS } from "../../../libraries/client/errors/missing-permission.ts";
 import type { OffsetSpans } from "../../selection/offset-spans.ts";
 import {
   resolveRanges,

@@ -1,7 +1,7 @@
-import { describeAcls, type AclBinding } from "../../../libraries/client/admin/acls.ts";
+import { describeAcls, type AclBinding } from "../../../libraries/client/calls/acls.ts";
 import { operationText, resourceTypeText } from "../../admin/names/acl-text.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { shape, field, type ItemOf } from "../output/shape.ts";
 
 export const aclShape = shape("Acl", "one ACL", {

@@ -1,6 +1,6 @@
-import { describeMetadataQuorum } from "../../../libraries/client/admin/quorum.ts";
+import { describeMetadataQuorum } from "../../../libraries/client/calls/quorum.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { isKafkaError } from "../../../libraries/client/errors.ts";
+import { isKafkaError } from "../../../libraries/client/errors/errors.ts";
 
 /**
  * The id of the active controller. In KRaft, DescribeCluster names any broker that forwards requests instead, so its

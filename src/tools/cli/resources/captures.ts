@@ -1,5 +1,5 @@
 import { bytesText, countText } from "../../../common/core/quantity-text.ts";
-import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
+import { listGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { captureHealthOf, captureReportOf, mayBeCapture } from "../../admin/capture-health.ts";
 import { field, optional, type ValueOf } from "../output/shape.ts";

@@ -2,11 +2,11 @@ import {
   ConfigResourceType,
   type ConfigEntry,
   type ConfigSource,
-} from "../../../libraries/client/admin/config-values.ts";
-import { describeConfigs, type ConfigResource } from "../../../libraries/client/admin/configs.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/config-values.ts";
+import { describeConfigs, type ConfigResource } from "../../../libraries/client/calls/configs.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { Problem, problemOf, usageProblem } from "../terminal/problem.ts";
 import { CONFIG_TYPES } from "../parsing/choices.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";

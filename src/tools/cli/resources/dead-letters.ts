@@ -1,6 +1,6 @@
 /** What the commands for dead letters have in common. */
 import type { DeadLetterMessage } from "../../../libraries/client/admin/dead-letters/letter-messages.ts";
-import { asLine } from "../../../libraries/client/failures/cause.ts";
+import { asLine } from "../../../libraries/client/diagnostics/cause.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 
 /** A line for each message, and one for the rest of all `letters`. */

@@ -1,4 +1,4 @@
-import type { ListGroupsOptions } from "../../../libraries/client/admin/groups.ts";
+import type { ListGroupsOptions } from "../../../libraries/client/calls/groups.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import { nearest } from "../../../common/core/nearest-name.ts";
 import type { Paint } from "../terminal/terminal.ts";

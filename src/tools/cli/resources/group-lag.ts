@@ -2,15 +2,15 @@ import { countLogs, type ReadPartition } from "../../admin/counting/count-logs.t
 import { RecordCounter } from "../../admin/counting/record-counter.ts";
 import { partitionLag, totalOf } from "../../../common/core/counts/lag.ts";
 import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
-import type { GroupSelector } from "../../../libraries/client/admin/describe-groups.ts";
+import type { GroupSelector } from "../../../libraries/client/calls/describe-groups.ts";
 import {
   groupFactsOf,
   lagRow,
   type PartitionFacts,
   type GroupLag,
   type GroupPartitionLag,
-} from "../../../libraries/client/admin/lag.ts";
-import type { Outcome } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/lag.ts";
+import type { Outcome } from "../../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 

@@ -1,15 +1,15 @@
-import type { AnyGroupDescription } from "../../../libraries/client/admin/describe-groups.ts";
-import { listGroups } from "../../../libraries/client/admin/groups.ts";
-import type { GroupType } from "../../../libraries/client/admin/names/group-types.ts";
+import type { AnyGroupDescription } from "../../../libraries/client/calls/describe-groups.ts";
+import { listGroups } from "../../../libraries/client/calls/groups.ts";
+import type { GroupType } from "../../../libraries/client/calls/names/group-types.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { isKafkaError } from "../../../libraries/client/errors.ts";
+import { isKafkaError } from "../../../libraries/client/errors/errors.ts";
 import { namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
 import { lagsOf, type CountedLag } from "./group-lag.ts";
-import { listGroupOffsets } from "../../../libraries/client/admin/group-offsets.ts";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
-import type { PartitionOffset } from "../../../libraries/client/admin/log-positions.ts";
+import { listGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
+import type { PartitionOffset } from "../../../libraries/client/calls/log-positions.ts";
 
 /** The group names of a command: the arguments, or with `--regex` all names that match them. */
 export async function groupNames(

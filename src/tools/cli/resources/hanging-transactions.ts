@@ -4,7 +4,7 @@ import {
   listTransactions,
   type ProducerState,
   type TransactionDescription,
-} from "../../../libraries/client/admin/transactions.ts";
+} from "../../../libraries/client/calls/transactions.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { shape, field, nullable, type ItemOf } from "../output/shape.ts";

@@ -1,11 +1,11 @@
 /** Programs of `moldau/streams`, which `moldau streams` treats beside streams groups. */
-import { describeGroups } from "../../../libraries/client/admin/describe-groups.ts";
-import { describeTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { describeGroups } from "../../../libraries/client/calls/describe-groups.ts";
+import { describeTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import {
   listGroups,
   type GroupListing,
   type ListGroupsOptions,
-} from "../../../libraries/client/admin/groups.ts";
+} from "../../../libraries/client/calls/groups.ts";
 import {
   findProgram,
   findPrograms,

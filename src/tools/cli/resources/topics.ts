@@ -1,4 +1,4 @@
-import { listTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import { isInternalTopic } from "../../admin/names/internal-topics.ts";
@@ -6,8 +6,8 @@ import { ExitCode } from "../terminal/exit-code.ts";
 import { Problem } from "../terminal/problem.ts";
 import { matching, namesMatching, notFound } from "../parsing/name-patterns.ts";
 import { findTopicOwners } from "../../admin/stream-programs/topic-owners.ts";
-import { brokerError } from "../../../libraries/client/errors.ts";
-import type { Needs } from "../../../libraries/client/missing-permission.ts";
+import { brokerError } from "../../../libraries/client/errors/errors.ts";
+import type { Needs } from "../../../libraries/client/errors/missing-permission.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import { choosePartitions, parsePartitions } from "../../changes/input/partitions.ts";
 

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import type { ScramAlteration } from "../../../libraries/client/admin/scram-users.ts";
+import type { ScramAlteration } from "../../../libraries/client/calls/scram-users.ts";
 import { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { nodeListeners, quorumVotersOf } from "../../../server/config/listeners.ts";
 import { tieringConfigOf } from "../../../server/config/tiering/tiering-config.ts";

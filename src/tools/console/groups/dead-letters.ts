@@ -1,8 +1,5 @@
 import type { DeadLettersOptions } from "../../../libraries/client/admin/dead-letters/list-letters.ts";
-import {
-  ownerOfRerunGroup,
-  rerunGroupOf,
-} from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { ownerOfRerunGroup, rerunGroupOf } from "../../../libraries/client/failures/rerun-group.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import type { CauseList, CauseRow } from "../shared/dead-letter-api.ts";
 import { warned } from "../shared/warned.ts";

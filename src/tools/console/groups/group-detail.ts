@@ -1,12 +1,12 @@
-import { deadLetterTopicsOf } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
+import { deadLetterTopicsOf } from "../../../libraries/client/calls/letter-offsets.ts";
 import type { FailingRecord } from "../../../libraries/client/admin/dead-letters/list-letters.ts";
-import type { AnyGroupDescription } from "../../../libraries/client/admin/describe-groups.ts";
-import { listLogBounds } from "../../../libraries/client/admin/log-positions.ts";
+import type { AnyGroupDescription } from "../../../libraries/client/calls/describe-groups.ts";
+import { listLogBounds } from "../../../libraries/client/calls/log-positions.ts";
 import {
   tasksBySubtopology,
   type StreamsGroupDescription,
   type StreamsNode,
-} from "../../../libraries/client/admin/streams-groups.ts";
+} from "../../../libraries/client/calls/streams-groups.ts";
 import { remedyFor } from "../../../libraries/client/failures/failure-text.ts";
 import { nameOfPartition, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import type {
@@ -28,7 +28,7 @@ import { groupType } from "../sampling/group-sampler.ts";
 import { decodedRow } from "../messages/decoded-rows.ts";
 import { HIDDEN_ERROR } from "../messages/masks.ts";
 import { partitionLag, totalOf } from "../../../common/core/counts/lag.ts";
-import { only } from "../../../libraries/client/admin/outcome.ts";
+import { only } from "../../../libraries/client/calls/outcome.ts";
 import { ifAllowed } from "../sessions/if-allowed.ts";
 import { groupOffsetsOf, type GroupOffsets } from "./group-positions.ts";
 import { memberAmong, shareVerdictOf, verdictOf, type ReadingFacts } from "./verdict.ts";

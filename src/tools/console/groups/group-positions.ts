@@ -1,8 +1,8 @@
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
-import type { Outcome } from "../../../libraries/client/admin/outcome.ts";
+import type { Outcome } from "../../../libraries/client/calls/outcome.ts";
 import type { CallOptions } from "../../../libraries/client/cluster/cluster.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import { shareProgressOf } from "../../../libraries/client/admin/share-progress.ts";
+import { shareProgressOf } from "../../../libraries/client/calls/share-progress.ts";
 import { sharePositions, type GroupPosition } from "../../changes/groups/read-groups.ts";
 
 interface TypedGroup {

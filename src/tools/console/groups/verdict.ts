@@ -1,5 +1,5 @@
 import { countText } from "../../../common/core/quantity-text.ts";
-import type { CommitReport } from "../../../libraries/client/admin/group-offsets.ts";
+import type { CommitReport } from "../../../libraries/client/calls/group-offsets.ts";
 import type { FailingRecord } from "../../../libraries/client/admin/dead-letters/list-letters.ts";
 import { failureText } from "../../../libraries/client/failures/failure-text.ts";
 import type { Reader } from "../sampling/broker-insight.ts";

@@ -3,10 +3,10 @@ import {
   listOffsets,
   type FoundOffset,
   type OffsetPlace,
-} from "../../../libraries/client/admin/offsets.ts";
-import { valuesOf } from "../../../libraries/client/admin/outcome.ts";
+} from "../../../libraries/client/calls/offsets.ts";
+import { valuesOf } from "../../../libraries/client/calls/outcome.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { largest, smallest } from "../../../common/core/lists.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";

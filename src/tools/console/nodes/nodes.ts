@@ -19,7 +19,7 @@ import { runningTransfers } from "../../changes/placement/loop/observation.ts";
 import { isBroker } from "../../changes/placement/loop/decide-job.ts";
 import { Observer } from "../../changes/placement/loop/observer.ts";
 import { MoveThrottles } from "../../changes/placement/throttles/move-throttles.ts";
-import type { QuorumReplica } from "../../../libraries/client/admin/quorum.ts";
+import type { QuorumReplica } from "../../../libraries/client/calls/quorum.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import { DENIAL_KEPT_MS } from "../sessions/user-rights.ts";
 import type { Timer } from "../../../common/platform/clock.ts";

@@ -1,6 +1,6 @@
 import { NOTES_TOPIC } from "../../admin/names/internal-topics.ts";
 import { readRanges } from "../../../libraries/client/consumer/read-ranges.ts";
-import { KafkaError } from "../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../libraries/client/errors/errors.ts";
 import { MoldauError } from "../../../common/core/errors.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import { BadRequest, list, text } from "../../changes/input/checks.ts";

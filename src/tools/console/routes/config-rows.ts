@@ -1,5 +1,5 @@
-import type { ConfigEntry } from "../../../libraries/client/admin/config-values.ts";
-import type { ConfigResource } from "../../../libraries/client/admin/configs.ts";
+import type { ConfigEntry } from "../../../libraries/client/calls/config-values.ts";
+import type { ConfigResource } from "../../../libraries/client/calls/configs.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import type { ConfigRow } from "../shared/api.ts";
 

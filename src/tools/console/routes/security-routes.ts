@@ -1,5 +1,5 @@
 import type { Hono } from "hono";
-import { valueOf } from "../../../libraries/client/admin/outcome.ts";
+import { valueOf } from "../../../libraries/client/calls/outcome.ts";
 import { aclKey } from "../../admin/names/acl-text.ts";
 import {
   changeAcls,

@@ -1,16 +1,16 @@
 import type { Hono } from "hono";
-import type { TopicDescription } from "../../../libraries/client/admin/describe-topics.ts";
-import type { FoundOffset } from "../../../libraries/client/admin/offsets.ts";
+import type { TopicDescription } from "../../../libraries/client/calls/describe-topics.ts";
+import type { FoundOffset } from "../../../libraries/client/calls/offsets.ts";
 import {
   answeredOffsets,
   describeTiering,
   type PartitionTiering,
 } from "../../admin/tiered-offsets.ts";
 import { type PartitionRow, type TopicDetail } from "../shared/topic-api.ts";
-import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { withoutRerunGroups } from "../../../libraries/client/failures/rerun-group.ts";
 import { totalOf } from "../../../common/core/counts/lag.ts";
 import { lagFields, partitionLags, skips, topicsOf, unread } from "../state/group-lag.ts";
-import { AuthorizationError } from "../../../libraries/client/errors.ts";
+import { AuthorizationError } from "../../../libraries/client/errors/errors.ts";
 import type { GroupSample } from "../sampling/cluster-sample.ts";
 import { configRoutes } from "./config-routes.ts";
 import type { ConsoleState } from "../state/console-state.ts";
@@ -24,7 +24,7 @@ import {
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { COUNT_WAIT_MS } from "../sampling/count-sampler.ts";
 import type { Bounds } from "../messages/topic-bounds.ts";
-import { replicationOf, withTargets } from "../../../libraries/client/admin/target-replicas.ts";
+import { replicationOf, withTargets } from "../../../libraries/client/calls/target-replicas.ts";
 import { describeTopicDamage } from "../../admin/health/topic-damage.ts";
 import { CALL, planOptions, respond, serve } from "../http/respond.ts";
 import { planTopicCreation } from "../../changes/topics/topic-creation.ts";

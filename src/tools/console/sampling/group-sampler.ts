@@ -1,10 +1,10 @@
 import { crc32c } from "../../../common/core/crc32c.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import { deadLetterTopicsOf } from "../../../libraries/client/admin/dead-letters/letter-offsets.ts";
-import type { AnyGroupDescription } from "../../../libraries/client/admin/describe-groups.ts";
-import { AuthorizationError } from "../../../libraries/client/errors.ts";
+import { deadLetterTopicsOf } from "../../../libraries/client/calls/letter-offsets.ts";
+import type { AnyGroupDescription } from "../../../libraries/client/calls/describe-groups.ts";
+import { AuthorizationError } from "../../../libraries/client/errors/errors.ts";
 import { groupOffsetsOf, type GroupOffsets } from "../groups/group-positions.ts";
-import type { GroupListing } from "../../../libraries/client/admin/groups.ts";
+import type { GroupListing } from "../../../libraries/client/calls/groups.ts";
 import type { GroupFailure } from "../shared/group-api.ts";
 import type { GroupSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";

@@ -1,5 +1,5 @@
-import { ownerOfRerunGroup } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
-import { AuthorizationError } from "../../../libraries/client/errors.ts";
+import { ownerOfRerunGroup } from "../../../libraries/client/failures/rerun-group.ts";
+import { AuthorizationError } from "../../../libraries/client/errors/errors.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import type { ClusterSample } from "./cluster-sample.ts";
 

@@ -1,5 +1,5 @@
 import type { Kafka } from "../../../libraries/client/kafka.ts";
-import type { TopicDescription } from "../../../libraries/client/admin/describe-topics.ts";
+import type { TopicDescription } from "../../../libraries/client/calls/describe-topics.ts";
 import type { TopicPartition } from "../../../common/core/topic-partition.ts";
 import type { PartitionSample, TopicSample } from "./cluster-sample.ts";
 import type { RecentChanges } from "./recent-changes.ts";
@@ -7,7 +7,7 @@ import {
   replicationOf,
   withTargets,
   type TargetedTopic,
-} from "../../../libraries/client/admin/target-replicas.ts";
+} from "../../../libraries/client/calls/target-replicas.ts";
 
 /** Partitions per request for offsets, so that no response blocks the event loop for long. */
 const OFFSETS_CHUNK = 1000;

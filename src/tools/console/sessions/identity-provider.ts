@@ -1,7 +1,7 @@
 import { decodeJwt, type JWTPayload } from "jose";
 import type { Configuration, TokenEndpointResponse } from "openid-client";
 import { MoldauError, messageOf, unlessThrown } from "../../../common/core/errors.ts";
-import type { oauthBearerOidc } from "../../../libraries/client/oauth-bearer-oidc.ts";
+import type { oauthBearerOidc } from "../../../libraries/client/authentication/oauth-bearer-oidc.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import type { HttpCaller } from "../../../common/platform/http.ts";
 

@@ -1,4 +1,4 @@
-import { AuthorizationError } from "../../../libraries/client/errors.ts";
+import { AuthorizationError } from "../../../libraries/client/errors/errors.ts";
 
 /** The answer, or another value if the user may not ask. */
 export async function ifAllowed<T>(answer: Promise<T>, otherwise: T): Promise<T> {

@@ -1,5 +1,5 @@
-import { describeBrokers } from "../../../libraries/client/admin/brokers.ts";
-import { listTopics, unreadableTopics } from "../../../libraries/client/admin/describe-topics.ts";
+import { describeBrokers } from "../../../libraries/client/calls/brokers.ts";
+import { listTopics, unreadableTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import type { Kafka } from "../../../libraries/client/kafka.ts";
 import { SCHEMAS_TOPIC } from "../../admin/names/internal-topics.ts";

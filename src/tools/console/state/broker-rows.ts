@@ -1,5 +1,5 @@
 import type { ClusterFacts } from "../../admin/health/cluster-facts.ts";
-import type { LogDir } from "../../../libraries/client/admin/log-dirs.ts";
+import type { LogDir } from "../../../libraries/client/calls/log-dirs.ts";
 import { countReplicas } from "../../admin/nodes.ts";
 import type { BrokerInfo } from "../shared/cluster-api.ts";
 

@@ -15,7 +15,7 @@ import { brokerRowsOf } from "./broker-rows.ts";
 import type { ClusterView, ProducedBytes, ViewChanges } from "./cluster-view.ts";
 import { Flow } from "./flow.ts";
 import { totalOf } from "../../../common/core/counts/lag.ts";
-import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { withoutRerunGroups } from "../../../libraries/client/failures/rerun-group.ts";
 import { countOf, unread } from "./group-lag.ts";
 import { LagHistory } from "./lag-history.ts";
 import { ProcessFigures } from "./process-figures.ts";

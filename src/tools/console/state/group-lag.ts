@@ -4,7 +4,7 @@ import type {
   PartitionSample,
   TopicSample,
 } from "../sampling/cluster-sample.ts";
-import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { withoutRerunGroups } from "../../../libraries/client/failures/rerun-group.ts";
 import type { GroupRow } from "../shared/group-api.ts";
 import { isUpperBound, upperBounds } from "../shared/upper-bounds.ts";
 import { RecordTimes, type NextRecord } from "./record-times.ts";

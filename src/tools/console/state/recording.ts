@@ -2,7 +2,7 @@ import { HISTORY_MS } from "../shared/chart-points.ts";
 import type { GroupHistory } from "../shared/group-api.ts";
 import type { OverviewPoint, OverviewSample } from "../shared/live-api.ts";
 import type { ClusterFigures } from "./cluster-figures.ts";
-import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { withoutRerunGroups } from "../../../libraries/client/failures/rerun-group.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { roundedRate } from "./topic-row.ts";
 

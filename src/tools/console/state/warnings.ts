@@ -8,7 +8,7 @@ import type { HealthInfo, Warning } from "../shared/health-api.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { isUpperBound } from "../shared/upper-bounds.ts";
 import { HEALTH_LEVELS } from "../../admin/stream-programs/health-levels.ts";
-import { withoutRerunGroups } from "../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { withoutRerunGroups } from "../../../libraries/client/failures/rerun-group.ts";
 import { commandFor } from "../../../common/core/shell-word.ts";
 
 /** What is known of the cluster. */

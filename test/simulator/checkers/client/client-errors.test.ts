@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { brokerError, clientError } from "../../../../src/libraries/client/errors.ts";
+import { brokerError, clientError } from "../../../../src/libraries/client/errors/errors.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error-code.ts";
 import { ClientRun } from "../checked-run.fixture.ts";
 

@@ -1,4 +1,4 @@
-import { KafkaError } from "../../../../src/libraries/client/errors.ts";
+import { KafkaError } from "../../../../src/libraries/client/errors/errors.ts";
 import type { Excuses } from "../../history/excuses.ts";
 import type { Checker, Fail } from "../../history/history.ts";
 

@@ -1,5 +1,5 @@
 /** The commands with which the operator fills a ledger, and destroys its records by mistake. */
-import { only } from "../../../../src/libraries/client/admin/outcome.ts";
+import { only } from "../../../../src/libraries/client/calls/outcome.ts";
 import { TransactionalProducer } from "../../../../src/libraries/client/producer/transactional-producer.ts";
 import { replicationFactorOf } from "../../knobs/cluster-plan.ts";
 import { tieredTopicConfigs } from "../../knobs/tiering-plan.ts";

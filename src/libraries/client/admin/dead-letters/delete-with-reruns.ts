@@ -1,14 +1,14 @@
 /** Deletes the rerun group that the members of a share group have created, together with that group. */
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { isKafkaError } from "../../errors.ts";
-import { describeGroups } from "../describe-groups.ts";
-import { deleteGroups } from "../groups.ts";
-import { only, type Outcome } from "../outcome.ts";
-import { callOptions } from "../requests/routes.ts";
-import { listShareGroupOffsets } from "../share-offsets.ts";
+import { isKafkaError } from "../../errors/errors.ts";
+import { describeGroups } from "../../calls/describe-groups.ts";
+import { deleteGroups } from "../../calls/groups.ts";
+import { only, type Outcome } from "../../calls/outcome.ts";
+import { callOptions } from "../../calls/requests/routes.ts";
+import { listShareGroupOffsets } from "../../calls/share-offsets.ts";
 import { LetterScan } from "./letter-scan.ts";
-import { committedBounds } from "./letter-topics.ts";
-import { ownerOfRerunGroup, rerunGroupOf } from "./rerun-group.ts";
+import { committedBounds } from "../../calls/letter-topics.ts";
+import { ownerOfRerunGroup, rerunGroupOf } from "../../failures/rerun-group.ts";
 
 /** As `deleteGroups`. The outcomes are those of the given groups, also if a rerun group cannot be deleted. */
 export async function deleteGroupsWithReruns(

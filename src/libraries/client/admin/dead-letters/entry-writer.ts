@@ -1,6 +1,6 @@
 import { needsSmallerForm } from "../../../../common/records/dead-letter-forms.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { isKafkaError, kafkaError } from "../../errors.ts";
+import { isKafkaError, kafkaError } from "../../errors/errors.ts";
 import type { EntryToWrite } from "../../failures/letter-headers.ts";
 import { WRITE_LARGE_RECORDS } from "../../options/topic-limits.ts";
 import { TransactionalProducer } from "../../producer/transactional-producer.ts";

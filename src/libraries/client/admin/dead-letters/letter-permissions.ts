@@ -1,12 +1,12 @@
 /** The permissions for listing a group's dead letters, and for running them again or discarding them. */
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { AuthorizationError, kafkaError, withGrant } from "../../errors.ts";
+import { AuthorizationError, kafkaError, withGrant } from "../../errors/errors.ts";
 import { defaultDeadLetterOf } from "../../failures/retry-policy.ts";
-import { named, type Permission } from "../../permissions.ts";
-import { describeTopics } from "../describe-topics.ts";
+import { named, type Permission } from "../../errors/permissions.ts";
+import { describeTopics } from "../../calls/describe-topics.ts";
 import { transactionalIdOf } from "./entry-writer.ts";
 import { requestProgressOf, type RequestProgress } from "./request-progress.ts";
-import { rerunGroupOf } from "./rerun-group.ts";
+import { rerunGroupOf } from "../../failures/rerun-group.ts";
 
 interface LetterAccess {
   readonly group: string;

@@ -6,7 +6,7 @@ import { isAnonymous, readDeadLetter, type DeadLetter } from "../../failures/let
 import { MIB } from "../../options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../options/topic-limits.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
-import type { LogBounds } from "../log-positions.ts";
+import type { LogBounds } from "../../calls/log-positions.ts";
 
 /** The memory for the letters of one window, which is enough for about 500,000. */
 const WINDOW_BYTES_MAX = 64 * MIB;

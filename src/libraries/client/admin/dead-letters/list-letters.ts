@@ -17,7 +17,7 @@ import { check } from "../arguments.ts";
 import { shorten, withMessage, type DeadLetterMessage } from "./letter-messages.ts";
 import { withLetterAccess } from "./letter-permissions.ts";
 import { LetterScan } from "./letter-scan.ts";
-import { visibleBounds } from "./letter-topics.ts";
+import { visibleBounds } from "../../calls/letter-topics.ts";
 import { queuedFrom, type RequestProgress } from "./request-progress.ts";
 
 /** Causes in one list. The letters of further causes are only counted. */

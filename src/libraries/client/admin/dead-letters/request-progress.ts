@@ -1,17 +1,17 @@
 /** Finds the dead letter topics of a consumer group or a share group, and the requests that it has run. */
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { AuthorizationError } from "../../errors.ts";
-import { describeGroups } from "../describe-groups.ts";
-import type { GroupOffset } from "../group-offsets.ts";
-import { listGroups } from "../groups.ts";
-import { logBounds, type PartitionOffset } from "../log-positions.ts";
-import { only } from "../outcome.ts";
-import { PartitionIndex } from "../requests/partition-index.ts";
-import { listShareGroupOffsets, type ShareGroupOffset } from "../share-offsets.ts";
-import { deadLetterTopicsOf } from "./letter-offsets.ts";
-import { commitsOf } from "./letter-topics.ts";
-import { rerunGroupOf } from "./rerun-group.ts";
+import { AuthorizationError } from "../../errors/errors.ts";
+import { describeGroups } from "../../calls/describe-groups.ts";
+import type { GroupOffset } from "../../calls/group-offsets.ts";
+import { listGroups } from "../../calls/groups.ts";
+import { logBounds, type PartitionOffset } from "../../calls/log-positions.ts";
+import { only } from "../../calls/outcome.ts";
+import { PartitionIndex } from "../../calls/requests/partition-index.ts";
+import { listShareGroupOffsets, type ShareGroupOffset } from "../../calls/share-offsets.ts";
+import { deadLetterTopicsOf } from "../../calls/letter-offsets.ts";
+import { commitsOf } from "../../calls/letter-topics.ts";
+import { rerunGroupOf } from "../../failures/rerun-group.ts";
 
 export interface RequestProgress {
   readonly isShareGroup: boolean;

@@ -1,5 +1,5 @@
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { describeGroups } from "../describe-groups.ts";
+import { describeGroups } from "../../calls/describe-groups.ts";
 
 /** Says whether the letters of a source topic are queued in this turn. */
 export type RerunTurn = (topic: string) => boolean;

@@ -1,8 +1,8 @@
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { readRanges, type OffsetRange } from "../../consumer/read-ranges.ts";
-import { isKafkaError } from "../../errors.ts";
-import { settingsOf } from "../topic-retention.ts";
+import { isKafkaError } from "../../errors/errors.ts";
+import { settingsOf } from "../../calls/topic-retention.ts";
 import type { OpenEntry } from "./letter-scan.ts";
 
 /** The keys of the letters of a source partition, each with its newest offset there. */

@@ -2,7 +2,7 @@
 import { largest, smallest } from "../../../../common/core/lists.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { invalidArgument } from "../../options/options.ts";
-import type { PartitionOffset } from "../log-positions.ts";
+import type { PartitionOffset } from "../../calls/log-positions.ts";
 import { Generations, runsBefore, sourcesOf, type StepRun } from "./generations.ts";
 import type { Generation, NamedStep, OutlineStep, Rebuilds } from "./rebuild-format.ts";
 

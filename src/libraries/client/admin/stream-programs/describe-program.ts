@@ -1,7 +1,7 @@
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { KafkaError, kafkaError } from "../../errors.ts";
-import { describeGroups, type AnyGroupDescription } from "../describe-groups.ts";
-import { only } from "../outcome.ts";
+import { KafkaError, kafkaError } from "../../errors/errors.ts";
+import { describeGroups, type AnyGroupDescription } from "../../calls/describe-groups.ts";
+import { only } from "../../calls/outcome.ts";
 import { latestValues } from "./latest-values.ts";
 import { findProgram, type FoundProgram } from "./find-programs.ts";
 import { statusTopicOf } from "./program-names.ts";

@@ -1,9 +1,9 @@
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
-import { AuthorizationError } from "../../errors.ts";
+import { AuthorizationError } from "../../errors/errors.ts";
 import { listOf, oneOf, text } from "../../options/kinds.ts";
 import { declareData } from "../../options/options.ts";
-import { listTopics } from "../describe-topics.ts";
-import type { PartitionOffset } from "../log-positions.ts";
+import { listTopics } from "../../calls/describe-topics.ts";
+import type { PartitionOffset } from "../../calls/log-positions.ts";
 import { dataIn, latestValues } from "./latest-values.ts";
 import { manifestTopicOf, possiblePrograms } from "./program-names.ts";
 import { partitionOffset } from "./rebuild-format.ts";

@@ -1,8 +1,8 @@
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { readRanges } from "../../consumer/read-ranges.ts";
 import type { Fields, Options, ResolvedOf } from "../../options/options.ts";
-import { describeTopics } from "../describe-topics.ts";
-import { only } from "../outcome.ts";
+import { describeTopics } from "../../calls/describe-topics.ts";
+import { only } from "../../calls/outcome.ts";
 
 const FOREIGN_RECORDS_MAX = 1_000;
 

@@ -3,10 +3,14 @@ import { murmur2OfText } from "../../../../common/core/murmur2.ts";
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { invalidArgument } from "../../options/options.ts";
-import { describeTopics } from "../describe-topics.ts";
-import { listGroupOffsets, type GroupOffset, type OffsetAlteration } from "../group-offsets.ts";
-import { logBounds, type PartitionOffset } from "../log-positions.ts";
-import { only, valueOf } from "../outcome.ts";
+import { describeTopics } from "../../calls/describe-topics.ts";
+import {
+  listGroupOffsets,
+  type GroupOffset,
+  type OffsetAlteration,
+} from "../../calls/group-offsets.ts";
+import { logBounds, type PartitionOffset } from "../../calls/log-positions.ts";
+import { only, valueOf } from "../../calls/outcome.ts";
 import { offsetIn } from "./decide-rebuild.ts";
 import { dataIn } from "./latest-values.ts";
 import { offsetCopy, offsetCopyKey, type StoredManifest } from "./stored-manifest.ts";

@@ -1,9 +1,9 @@
 /** A reset saves `max.message.bytes` of the topics that it deletes, so that the new topics get it. */
-import { ConfigResourceType } from "../config-values.ts";
+import { ConfigResourceType } from "../../calls/config-values.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { count, listOf, text } from "../../options/kinds.ts";
 import { declareData } from "../../options/options.ts";
-import { describeConfigs } from "../configs.ts";
+import { describeConfigs } from "../../calls/configs.ts";
 import { dataIn, latestValues } from "./latest-values.ts";
 import { manifestTopicOf } from "./program-names.ts";
 

@@ -4,7 +4,7 @@ import {
   listOffsetsRequest,
   listOffsetsResponse,
 } from "../../../../common/protocol/messages/list-offsets.ts";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { FIRST, polled, SECOND, testConsumer } from "../consumer-scene.fixture.ts";
 import { MemberScene } from "../group/member-scene.fixture.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";

@@ -4,7 +4,7 @@ import {
   type TopicPartition,
 } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { describeGroups } from "../../admin/describe-groups.ts";
+import { describeGroups } from "../../calls/describe-groups.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
 import type { Membership } from "../../group/membership.ts";
 import { listOffsets, OffsetSpec } from "../positions/list-offsets.ts";

@@ -5,7 +5,7 @@ import {
 import type {
   ClassicGroupDescription,
   ConsumerGroupDescription,
-} from "../../admin/group-descriptions.ts";
+} from "../../calls/group-descriptions.ts";
 
 /** The default of `group.consumer.max.session.timeout.ms`. A member is not told the session timeout of its group. */
 const CONSUMER_SESSION_MS = 60_000;

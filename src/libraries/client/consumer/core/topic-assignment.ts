@@ -1,10 +1,10 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
-import { brokerError, throwOnError } from "../../errors.ts";
+import { brokerError, throwOnError } from "../../errors/errors.ts";
 import { TOPIC_APPEARS_MS, warnOfMissingTopics } from "../../reading/missing-topics.ts";
 import type { ConsumerCore } from "./consumer-core.ts";
-import { CONSUMER_NEEDS } from "../../missing-permission.ts";
+import { CONSUMER_NEEDS } from "../../errors/missing-permission.ts";
 
 const TOPIC_APPEARS_PAUSE_MS = 100;
 /** How long a member with `until: "end"` waits for a first topic that matches its pattern. */

@@ -2,7 +2,7 @@ import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { FetchWithAdviceResponse } from "../../../../common/protocol/damage-advice.ts";
 import type { ElementOf } from "../../../../common/protocol/schema.ts";
 import { CorruptRecordsError } from "../../../../common/records/errors.ts";
-import { brokerError, type KafkaError } from "../../errors.ts";
+import { brokerError, type KafkaError } from "../../errors/errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { SessionPartition } from "./fetch-session.ts";
 import { leaderEpochOf } from "../../reading/leaders.ts";

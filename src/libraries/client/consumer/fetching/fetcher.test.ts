@@ -8,7 +8,7 @@ import {
   type FetchRequest,
   type FetchResponseInput,
 } from "../../../../common/protocol/messages/fetch.ts";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { ModelLog } from "../model-log.fixture.ts";
 import { PositionScene, type SceneOptions } from "../positions/position-scene.fixture.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";

@@ -6,7 +6,7 @@ import type { FetchWithAdviceResponse } from "../../../../common/protocol/damage
 import { consumerFetchChannel, type ConsumerFetchTrace } from "../../diagnostics/channels.ts";
 import type { TopicMetadata } from "../../cluster/cluster.ts";
 import { hooksOf } from "../../cluster/connection-hooks.ts";
-import { brokerError, isRetriableError } from "../../errors.ts";
+import { brokerError, isRetriableError } from "../../errors/errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import { takePartition } from "./fetch-response.ts";
 import {

@@ -1,6 +1,6 @@
 import { commandFor } from "../../../../common/core/shell-word.ts";
-import { describeProducers, listTransactions } from "../../admin/transactions.ts";
-import { clientError, type KafkaError } from "../../errors.ts";
+import { describeProducers, listTransactions } from "../../calls/transactions.ts";
+import { clientError, type KafkaError } from "../../errors/errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { ReadingContext } from "../state/consumer-context.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError } from "../../errors/errors.ts";
 import { encodeCommitNote, parseCommitNote } from "../../failures/commit-note.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";

@@ -3,7 +3,7 @@ import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID, type Uuid } from "../../../../common/core/uuid.ts";
 import type { Timer } from "../../../../common/platform/clock.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { isRetriableError, KafkaError } from "../../errors.ts";
+import { isRetriableError, KafkaError } from "../../errors/errors.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { RenewalLock } from "../../group/renewal-lock.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ZERO_UUID, type Uuid } from "../../../../common/core/uuid.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError } from "../../errors/errors.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
 import { fieldsOf, type PartitionState } from "../state/partition-state.fixture.ts";
 import { COMMIT_MS, MemberScene } from "./member-scene.fixture.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { SimWorld } from "../../../../common/platform/simulated/platform.ts";
 import { Cluster } from "../../cluster/cluster.ts";
-import { brokerError, KafkaError } from "../../errors.ts";
+import { brokerError, KafkaError } from "../../errors/errors.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { ConsumeOptions } from "../consumer-options.ts";

@@ -1,6 +1,6 @@
 import { messageOf } from "../../../../common/core/errors.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import type { MembershipListener, RevocationReason } from "../../group/membership.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { Committer } from "./committer.ts";

@@ -1,5 +1,5 @@
 import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { Position } from "../consumer-options.ts";
 import { ConsumerRecord } from "../../reading/consumer-record.ts";

@@ -1,6 +1,6 @@
 import type { Uuid } from "../../../../common/core/uuid.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError } from "../../errors/errors.ts";
 import { OffsetCommitError } from "../../group/group-offsets.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import { topicIdOf } from "../../reading/leaders.ts";

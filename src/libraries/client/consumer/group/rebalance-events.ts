@@ -1,5 +1,5 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import { EventSubscribers } from "../../event-subscribers.ts";
+import { EventSubscribers } from "../../reading/event-subscribers.ts";
 
 /** Partitions that were assigned to this consumer, or revoked. */
 export interface Rebalance {

@@ -4,8 +4,8 @@
  * the partition to another member. **No request is copied or passed**, so the committed offset still says which ones are done.
  */
 import { backoffMs } from "../../../../common/wire/backoff.ts";
-import { describeGroups } from "../../admin/describe-groups.ts";
-import { commitsOf } from "../../admin/dead-letters/letter-topics.ts";
+import { describeGroups } from "../../calls/describe-groups.ts";
+import { commitsOf } from "../../calls/letter-topics.ts";
 import type { Membership } from "../../group/membership.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";

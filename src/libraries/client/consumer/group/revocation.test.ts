@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { brokerError, type KafkaError } from "../../errors.ts";
+import { brokerError, type KafkaError } from "../../errors/errors.ts";
 import type { FetchedChunk } from "../state/fetched-chunk.ts";
 import { GroupAssignment } from "./group-assignment.ts";
 import { COMMIT_MS, MemberScene } from "./member-scene.fixture.ts";

@@ -1,7 +1,7 @@
 import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
 import { smallest } from "../../../../common/core/lists.ts";
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
-import { clientError, type KafkaError } from "../../errors.ts";
+import { clientError, type KafkaError } from "../../errors/errors.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
 import type { AnyRecord } from "../../reading/topic-decoder.ts";
 import { TransactionReads } from "../../reading/transaction-reads.ts";

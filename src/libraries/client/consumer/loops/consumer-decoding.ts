@@ -1,10 +1,10 @@
 import { messageOf } from "../../../../common/core/errors.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
-import type { DeadLetterTopic } from "../../failures/dead-letter-topic.ts";
-import { remedyIn } from "../../failures/cause.ts";
-import type { LetterListener } from "../../failures/record-retries.ts";
+import type { DeadLetterTopic } from "../../retries/dead-letter-topic.ts";
+import { remedyIn } from "../../diagnostics/cause.ts";
+import type { LetterListener } from "../../retries/record-retries.ts";
 import { retryLaterIn } from "../../failures/handler-errors.ts";
-import { acceptRequest } from "../../failures/rerun-decoder.ts";
+import { acceptRequest } from "../../retries/rerun-decoder.ts";
 import { RecordDecoding, registryOutage } from "../../reading/record-decoding.ts";
 import { RecordDecodeError } from "../../reading/topic-decoder.ts";
 import type { ConsumerCore } from "../core/consumer-core.ts";

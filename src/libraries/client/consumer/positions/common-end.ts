@@ -10,7 +10,7 @@ import {
 } from "../../../../common/records/record-batch.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { KafkaError } from "../../errors.ts";
+import { KafkaError } from "../../errors/errors.ts";
 import { fetchByNameCall } from "../fetching/fetch-request.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import { askEpochEnds, type EpochEnd } from "./epoch-ends.ts";

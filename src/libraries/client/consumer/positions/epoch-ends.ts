@@ -7,7 +7,7 @@ import {
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import { lookupError } from "./lookup-error.ts";
 
 export const offsetForLeaderEpochCall = apiCall(

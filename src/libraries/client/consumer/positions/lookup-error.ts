@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { brokerError, type KafkaError, type KafkaErrorContext } from "../../errors.ts";
+import { brokerError, type KafkaError, type KafkaErrorContext } from "../../errors/errors.ts";
 
 /** Codes that no retry helps with. */
 const finalCodes: ReadonlySet<number> = new Set<number>([

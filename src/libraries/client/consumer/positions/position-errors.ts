@@ -2,7 +2,7 @@
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { commandFor } from "../../../../common/core/shell-word.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { kafkaError, type KafkaError } from "../../errors.ts";
+import { kafkaError, type KafkaError } from "../../errors/errors.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 
 export function noOffset({ topic, partition, name }: AssignedPartition): KafkaError {

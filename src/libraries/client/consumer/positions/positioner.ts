@@ -1,7 +1,7 @@
 import { messageOf } from "../../../../common/core/errors.ts";
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID } from "../../../../common/core/uuid.ts";
-import { isRetriableError, KafkaError } from "../../errors.ts";
+import { isRetriableError, KafkaError } from "../../errors/errors.ts";
 import type { Membership, OffsetToCommit } from "../../group/membership.ts";
 import type { AssignedPartition } from "../state/assigned-partition.ts";
 import type { StartPlace } from "../consumer-options.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError } from "../../errors/errors.ts";
 import type { ConsumeOptions } from "../consumer-options.ts";
 import { AssignedPartition } from "../state/assigned-partition.ts";
 import { withState, type PartitionState } from "../state/partition-state.fixture.ts";

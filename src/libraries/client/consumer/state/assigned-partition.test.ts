@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { fieldsOf, withState, type PartitionState } from "./partition-state.fixture.ts";
 

@@ -4,7 +4,7 @@ import {
 } from "../../../../common/core/topic-partition.ts";
 import { ZERO_UUID, type Uuid } from "../../../../common/core/uuid.ts";
 import type { OffsetToCommit } from "../../group/membership.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import type { PartitionFailures } from "../../failures/partition-failures.ts";
 import type { StartPlace } from "../consumer-options.ts";
 import type { ChunkOwner } from "../../reading/record-chunk.ts";

@@ -5,7 +5,7 @@ import type { Clock } from "../../../../common/platform/clock.ts";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
 import { buildBatch, type BatchOptions } from "../../../../common/records/build.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { measureChunk } from "../../reading/record-chunk.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { FetchedChunk } from "./fetched-chunk.ts";

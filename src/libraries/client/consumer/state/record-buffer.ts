@@ -4,7 +4,7 @@ import type { Logger } from "../../../../common/logging/logger.ts";
 import type { Platform } from "../../../../common/platform/platform.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
 import type { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import type { AssignedPartition, DamagedBatch } from "./assigned-partition.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { FetchedChunk } from "./fetched-chunk.ts";

@@ -26,7 +26,7 @@ import { apiCall, type ApiCall } from "../../../../common/wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { clientError, throwOnError } from "../../errors.ts";
+import { clientError, throwOnError } from "../../errors/errors.ts";
 import type { GroupMetadata } from "../membership.ts";
 import type { EncodedAssignment } from "./lead.ts";
 import { CONSUMER_PROTOCOL_TYPE, decodeAssignment } from "./member-bytes.ts";

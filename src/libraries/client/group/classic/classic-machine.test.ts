@@ -7,7 +7,7 @@ import {
 } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { decideClassic } from "./classic-machine.ts";
 import {
   newMember,

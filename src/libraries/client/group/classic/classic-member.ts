@@ -4,7 +4,7 @@ import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { JoinGroupResponse } from "../../../../common/protocol/messages/join-group.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { asKafkaError } from "../../errors.ts";
+import { asKafkaError } from "../../errors/errors.ts";
 import type { Assignor, CustomAssignor } from "../assignors/assignor.ts";
 import { assignorsOf } from "../assignors/assignors.ts";
 import { forgetAfter } from "../coordinator.ts";

@@ -1,7 +1,7 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
-import { brokerError, type KafkaError } from "../../errors.ts";
+import { brokerError, type KafkaError } from "../../errors/errors.ts";
 import type { AfterRevocation } from "../member/member-events.ts";
 import type { RevocationReason } from "../membership.ts";
 import { partitionsWithout, sameWords } from "../partition-set.ts";
@@ -12,7 +12,7 @@ import {
   type ClassicStep,
   type MemberData,
 } from "./classic-state.ts";
-import { CONSUMER_NEEDS } from "../../missing-permission.ts";
+import { CONSUMER_NEEDS } from "../../errors/missing-permission.ts";
 
 /** Sends JoinGroup. */
 export function join(

@@ -5,7 +5,7 @@ import {
 } from "../../../../common/core/topic-partition.ts";
 import type { JoinGroupResponse } from "../../../../common/protocol/messages/join-group.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { kafkaError, type KafkaError } from "../../errors.ts";
+import { kafkaError, type KafkaError } from "../../errors/errors.ts";
 import type { Assignor, AssignorMember, CustomAssignor } from "../assignors/assignor.ts";
 import type { TopicWatch } from "../topic-watch.ts";
 import { decodeSubscription, encodeAssignment } from "./member-bytes.ts";

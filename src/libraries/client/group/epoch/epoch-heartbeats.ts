@@ -6,7 +6,7 @@ import type { InputOf } from "../../../../common/protocol/schema.ts";
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { kafkaError } from "../../errors.ts";
+import { kafkaError } from "../../errors/errors.ts";
 import type { MembershipOptions, PatternSubscription, Subscription } from "../membership.ts";
 import { partitionsWithout, sameWords } from "../partition-set.ts";
 import {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { SimRandom } from "../../../../common/platform/simulated/random.ts";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { decideEpoch } from "./epoch-machine.ts";
 import {
   newEpochMember,

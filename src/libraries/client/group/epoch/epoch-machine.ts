@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { brokerError, type KafkaError } from "../../errors.ts";
+import { brokerError, type KafkaError } from "../../errors/errors.ts";
 import { decideBy, ignore, stay, withData, type DecisionRow } from "../member/state-table.ts";
 import {
   JOIN_EPOCH,
@@ -27,7 +27,7 @@ import {
   sendLeave,
   stall,
 } from "./epoch-transitions.ts";
-import { CONSUMER_NEEDS } from "../../missing-permission.ts";
+import { CONSUMER_NEEDS } from "../../errors/missing-permission.ts";
 
 /**
  * Decides what a member of the new protocol (KIP-848) does next. Changes nothing.

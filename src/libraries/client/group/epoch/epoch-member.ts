@@ -4,7 +4,7 @@ import { settlesWithin } from "../../../../common/platform/waiting.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { asKafkaError } from "../../errors.ts";
+import { asKafkaError } from "../../errors/errors.ts";
 import { forgetAfter } from "../coordinator.ts";
 import { GroupMember } from "../member/group-member.ts";
 import { HEARTBEAT_RETRY_MS } from "../member/heartbeats.ts";

@@ -1,7 +1,7 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Uuid } from "../../../../common/core/uuid.ts";
 import type { Random } from "../../../../common/platform/random.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import type { AfterRevocation, MemberEffect, MemberEvents } from "../member/member-events.ts";
 import type { ByKind, DecisionTable } from "../member/state-table.ts";
 import type { Subscription } from "../membership.ts";

@@ -1,6 +1,6 @@
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { backoffMs, RETRY_BACKOFF } from "../../../../common/wire/backoff.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError } from "../../errors/errors.ts";
 import type { AfterRevocation } from "../member/member-events.ts";
 import { partitionsWithout } from "../partition-set.ts";
 import { withData } from "../member/state-table.ts";

@@ -10,7 +10,7 @@ import type { ConsumerGroupHeartbeatRequestInput } from "../../../../common/prot
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { throwOnError } from "../../errors.ts";
+import { throwOnError } from "../../errors/errors.ts";
 import { forgetAfter } from "../coordinator.ts";
 import { consumerGroupHeartbeatCall } from "./epoch-heartbeats.ts";
 import { JOIN_EPOCH, LEAVE_EPOCH } from "./epoch-state.ts";

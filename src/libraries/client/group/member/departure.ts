@@ -1,6 +1,6 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { asKafkaError } from "../../errors.ts";
+import { asKafkaError } from "../../errors/errors.ts";
 import { forgetAfter } from "../coordinator.ts";
 import type { MemberWaiters } from "./member-waiters.ts";
 

@@ -2,7 +2,7 @@ import type { TopicPartition } from "../../../../common/core/topic-partition.ts"
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { brokerError, clientError, type KafkaError } from "../../errors.ts";
+import { brokerError, clientError, type KafkaError } from "../../errors/errors.ts";
 import { forgetCoordinator } from "../coordinator.ts";
 import { fetchOffsets } from "../group-offsets.ts";
 import type {

@@ -3,7 +3,7 @@ import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
 import { commitChannel, type CommitTrace } from "../../diagnostics/channels.ts";
-import { brokerError, KafkaError } from "../../errors.ts";
+import { brokerError, KafkaError } from "../../errors/errors.ts";
 import { commitOffsets, fetchOffsets } from "../group-offsets.ts";
 import type { GroupMetadata, OffsetToCommit } from "../membership.ts";
 import { partitionsWithout } from "../partition-set.ts";

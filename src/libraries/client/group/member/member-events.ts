@@ -1,5 +1,5 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import type { RevocationReason } from "../membership.ts";
 import type { ByKind } from "./state-table.ts";
 

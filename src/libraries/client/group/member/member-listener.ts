@@ -2,7 +2,7 @@ import type { TopicPartition } from "../../../../common/core/topic-partition.ts"
 import { messageOf } from "../../../../common/core/errors.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { rebalanceChannel, type RebalanceEvent } from "../../diagnostics/channels.ts";
-import { asKafkaError, type KafkaError } from "../../errors.ts";
+import { asKafkaError, type KafkaError } from "../../errors/errors.ts";
 import type {
   GivenPartition,
   GroupMetadata,

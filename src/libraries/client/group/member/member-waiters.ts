@@ -1,5 +1,5 @@
 import type { Deadline } from "../../cluster/deadline.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 
 /** The callers that wait until a member has joined, changed or left. */
 export class MemberWaiters {

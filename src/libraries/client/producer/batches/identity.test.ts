@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiKey } from "../../../../common/protocol/apis.ts";
-import { KafkaError } from "../../errors.ts";
+import { KafkaError } from "../../errors/errors.ts";
 import { PRODUCER_ID, ScriptedCoordinator, type Reply } from "../scripted-coordinator.fixture.ts";
 import { anonymous, IdempotentIdentity, type IdentitySource } from "./identity.ts";
 

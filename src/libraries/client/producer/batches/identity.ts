@@ -7,7 +7,7 @@ import {
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import { backoffMs, type BackoffBounds } from "../../../../common/wire/backoff.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
-import { isRetriableError, KafkaError, throwOnError } from "../../errors.ts";
+import { isRetriableError, KafkaError, throwOnError } from "../../errors/errors.ts";
 import { errorOf } from "../records/producer-error.ts";
 
 /** The identity of a producer (KIP-98). With a new one the sequences of all partitions start again. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BATCH_HEADER_BYTES } from "../../../../common/records/record-batch.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import { AccumulatorScene, BLOCK_MS, valueOfBound, watch } from "./accumulator.fixture.ts";
 import { partitionOfKey } from "./partitioner.ts";
 import { Append } from "./record-accumulator.ts";

@@ -3,7 +3,7 @@ import type { Random } from "../../../../common/platform/random.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { NewField, NewHeader } from "../../../../common/records/build.ts";
 import { BATCH_HEADER_BYTES } from "../../../../common/records/record-batch.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError } from "../../errors/errors.ts";
 import { BufferPool } from "./buffer-pool.ts";
 import type { Delivery } from "../records/delivery.ts";
 import { bytesOf, FailedParkedRecord, type FailedRecords } from "./failed-records.ts";

@@ -1,10 +1,10 @@
 /** Refuses to write records that the retention of their new topic would delete at once. */
 import { bytesText, durationText } from "../../../../common/core/quantity-text.ts";
 import { commandFor } from "../../../../common/core/shell-word.ts";
-import { listOffsets } from "../../admin/offsets.ts";
-import { orUnknown, readRetentions, type TopicRetention } from "../../admin/topic-retention.ts";
+import { listOffsets } from "../../calls/offsets.ts";
+import { orUnknown, readRetentions, type TopicRetention } from "../../calls/topic-retention.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { clientError, type KafkaError } from "../../errors.ts";
+import { clientError, type KafkaError } from "../../errors/errors.ts";
 import { partitionOfKey } from "../batches/partitioner.ts";
 import type { RawRecord } from "../records/producer-record.ts";
 

@@ -5,7 +5,7 @@ import type { NewField, NewHeader } from "../../../../common/records/build.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
 import { activeTracing, type Tracing } from "../../diagnostics/open-telemetry.ts";
-import { clientError, KafkaError } from "../../errors.ts";
+import { clientError, KafkaError } from "../../errors/errors.ts";
 import { checkRecords, checkTopic, noRecord } from "../records/check-call.ts";
 import { GroupDelivery, type Delivery } from "../records/delivery.ts";
 import {

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
-import { KafkaError } from "../../errors.ts";
+import { KafkaError } from "../../errors/errors.ts";
 import type { Delivery } from "../records/delivery.ts";
 import { ProducerEngine, type CloseOptions, type EngineLike, type FlushOptions } from "./engine.ts";
 import { resolveOptions } from "../producer-options.ts";

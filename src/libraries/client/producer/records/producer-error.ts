@@ -1,6 +1,6 @@
 import { messageOf, MoldauError } from "../../../../common/core/errors.ts";
 import { commandFor } from "../../../../common/core/shell-word.ts";
-import { clientError, kafkaError, KafkaError } from "../../errors.ts";
+import { clientError, kafkaError, KafkaError } from "../../errors/errors.ts";
 
 /** The error when the producer's buffer (`bufferBytes`) is full. */
 export function bufferFull(topic: string, bufferBytes: number): KafkaError {

@@ -2,7 +2,7 @@ import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { retryLimitsOf } from "../../cluster/connection-hooks.ts";
 import { Patience, type RetryLimits } from "../../cluster/patience.ts";
-import { brokerError } from "../../errors.ts";
+import { brokerError } from "../../errors/errors.ts";
 import type { PartitionQueue, QueuedBatch } from "../batches/producer-topic.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 import { deliveryTimedOut } from "../records/producer-error.ts";

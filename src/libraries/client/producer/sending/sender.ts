@@ -6,7 +6,7 @@ import { backoffMs } from "../../../../common/wire/backoff.ts";
 import type { BrokerMetadata, Cluster } from "../../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { ProducerMetrics } from "../../diagnostics/client-metrics.ts";
-import { brokerError, isRetriableError, KafkaError, refusalOf } from "../../errors.ts";
+import { brokerError, isRetriableError, KafkaError, refusalOf } from "../../errors/errors.ts";
 import { traceFailed, traceSent, traceWritten } from "./batch-trace.ts";
 import { BrokerLink } from "./broker-link.ts";
 import { DeliveryTimeout } from "./delivery-timeout.ts";

@@ -2,10 +2,10 @@ import type { Timer } from "../../../../common/platform/clock.ts";
 import { backoffMs } from "../../../../common/wire/backoff.ts";
 import type { Cluster, TopicMetadata } from "../../cluster/cluster.ts";
 import { retryLimitsOf } from "../../cluster/connection-hooks.ts";
-import { isRetriableError, KafkaError, refusalOf } from "../../errors.ts";
+import { isRetriableError, KafkaError, refusalOf } from "../../errors/errors.ts";
 import type { PartitionQueue, ProducerTopic } from "../batches/producer-topic.ts";
 import { errorOf } from "../records/producer-error.ts";
-import { producerNeeds } from "../../missing-permission.ts";
+import { producerNeeds } from "../../errors/missing-permission.ts";
 import type { ResolvedOptions } from "../producer-options.ts";
 
 /** How long a known topic may be missing before its records fail. The metadata of one broker may lag behind another. */

@@ -5,7 +5,7 @@ import {
 } from "../../../../common/protocol/messages/describe-producers.ts";
 import { apiCall } from "../../../../common/wire/api-call.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { brokerError, KafkaError, throwOnError } from "../../errors.ts";
+import { brokerError, KafkaError, throwOnError } from "../../errors/errors.ts";
 import { ProduceRequest, type ProduceParameters } from "./produce-request.ts";
 import type { QueuedBatch } from "../batches/producer-topic.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ApiKey } from "../../../../common/protocol/apis.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import type { KafkaError } from "../../errors.ts";
+import type { KafkaError } from "../../errors/errors.ts";
 import { PRODUCER_ID, ScriptedCoordinator, type Reply } from "../scripted-coordinator.fixture.ts";
 import { TransactionCoordinator } from "./transaction-coordinator.ts";
 

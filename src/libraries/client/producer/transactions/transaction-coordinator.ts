@@ -18,7 +18,7 @@ import { backoffMs, type BackoffBounds } from "../../../../common/wire/backoff.t
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { BrokerConnection } from "../../../../common/wire/connection.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { brokerError, isRetriableError, KafkaError, withContext } from "../../errors.ts";
+import { brokerError, isRetriableError, KafkaError, withContext } from "../../errors/errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../../group/membership.ts";
 import { namesById, offsetsOfUnknownIds, topicIds, topicsToCommit } from "../../group/topic-ids.ts";
 import { findOnBrokers } from "../../group/unknown-partitions.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { Deadline } from "../../cluster/deadline.ts";
-import { brokerError, clientError, KafkaError } from "../../errors.ts";
+import { brokerError, clientError, KafkaError } from "../../errors/errors.ts";
 import { resolveOptions } from "../producer-options.ts";
 import {
   ScriptedCoordinator,

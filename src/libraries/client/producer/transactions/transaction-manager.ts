@@ -1,7 +1,7 @@
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Deadline } from "../../cluster/deadline.ts";
-import { clientError, kafkaError, KafkaError } from "../../errors.ts";
+import { clientError, kafkaError, KafkaError } from "../../errors/errors.ts";
 import type { GroupMetadata, OffsetToCommit } from "../../group/membership.ts";
 import type { IdentitySource, ProducerIdentity } from "../batches/identity.ts";
 import type { ResolvedOptions } from "../producer-options.ts";

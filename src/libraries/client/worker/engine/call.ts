@@ -1,5 +1,5 @@
 import type { Cluster } from "../../cluster/cluster.ts";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { WorkerCall } from "../worker-function.ts";

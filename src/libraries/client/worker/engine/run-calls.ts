@@ -1,10 +1,10 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { Clock } from "../../../../common/platform/clock.ts";
 import { activeTracing } from "../../diagnostics/open-telemetry.ts";
-import { isKafkaError } from "../../errors.ts";
+import { isKafkaError } from "../../errors/errors.ts";
 import { retryLaterIn } from "../../failures/handler-errors.ts";
-import { loggable, type FailedRecord, type RecordRetries } from "../../failures/record-retries.ts";
-import { asFirstDelivered } from "../../failures/rerun-decoder.ts";
+import { loggable, type FailedRecord, type RecordRetries } from "../../retries/record-retries.ts";
+import { asFirstDelivered } from "../../retries/rerun-decoder.ts";
 import { setAttempt, type ConsumerRecord } from "../../reading/consumer-record.ts";
 import { callInSpan, isThenable } from "../../reading/record-work.ts";
 import { settleList } from "../guarded-work.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { clientError } from "../../errors.ts";
+import { clientError } from "../../errors/errors.ts";
 import { FIRST, testConsumer } from "../../consumer/consumer-scene.fixture.ts";
 import { HeldWork, setKeys, startWorker } from "./held-work.fixture.ts";
 

@@ -10,7 +10,7 @@ import {
   isKafkaError,
   TransactionError,
   UnsupportedError,
-} from "../../errors.ts";
+} from "../../errors/errors.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
 import { isWorthAnotherTry, TransactionalProducer } from "../../producer/transactional-producer.ts";
 import { TransactionalProducers } from "../../producer/transactional-producers.ts";

@@ -8,7 +8,7 @@ import {
 import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
 import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
 import type { KeyProgress, StoredCommit } from "../../consumer/state/partition-progress.ts";
-import { errorMessageOf } from "../../failures/cause.ts";
+import { errorMessageOf } from "../../diagnostics/cause.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { GroupDelivery } from "../group/group-delivery.ts";
 import type { Lanes } from "../group/partition-work.ts";

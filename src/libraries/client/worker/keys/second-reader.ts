@@ -4,7 +4,7 @@ import type { ConsumerDecoding } from "../../consumer/loops/consumer-decoding.ts
 import { recordsLost } from "../../consumer/positions/position-errors.ts";
 import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
 import { ConsumerMetrics } from "../../diagnostics/client-metrics.ts";
-import { isKafkaError } from "../../errors.ts";
+import { isKafkaError } from "../../errors/errors.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import { GroupDelivery } from "../group/group-delivery.ts";
 import type { PartitionWork } from "../group/partition-work.ts";

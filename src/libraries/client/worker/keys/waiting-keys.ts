@@ -1,4 +1,4 @@
-import { settingsOf } from "../../admin/topic-retention.ts";
+import { settingsOf } from "../../calls/topic-retention.ts";
 import type { ConsumerCore } from "../../consumer/core/consumer-core.ts";
 import type { AssignedPartition } from "../../consumer/state/assigned-partition.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";

@@ -1,6 +1,6 @@
 import type { Timer } from "../../../../common/platform/clock.ts";
 import type { FailureNote } from "../../failures/commit-note.ts";
-import type { LetterFacts } from "../../failures/dead-letter-topic.ts";
+import type { LetterFacts } from "../../retries/dead-letter-topic.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
 import { readLetterEntry } from "../../failures/letter-headers.ts";
 import { batchOf, ConsumerRecord, placeOf } from "../../reading/consumer-record.ts";

@@ -1,5 +1,5 @@
 import { messageOf } from "../../../../common/core/errors.ts";
-import type { LetterSource } from "../../failures/dead-letter-topic.ts";
+import type { LetterSource } from "../../retries/dead-letter-topic.ts";
 import { OWN_LEASE } from "../../failures/letter-headers.ts";
 import type { FailedJobs } from "../../share/failed-jobs.ts";
 import type { ShareCore } from "../../share/share-core.ts";

@@ -1,4 +1,4 @@
-import type { GroupPartitionLag } from "../../admin/lag.ts";
+import type { GroupPartitionLag } from "../../calls/lag.ts";
 import { readLetterEntry } from "../../failures/letter-headers.ts";
 import type { ConsumerRecord } from "../../reading/consumer-record.ts";
 import type { RecordLoop } from "../../reading/reading-core.ts";

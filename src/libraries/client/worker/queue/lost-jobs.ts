@@ -2,8 +2,8 @@ import { countText } from "../../../../common/core/quantity-text.ts";
 import { commandFor } from "../../../../common/core/shell-word.ts";
 import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import type { PartitionFacts } from "../../admin/lag.ts";
-import { kafkaError } from "../../errors.ts";
+import type { PartitionFacts } from "../../calls/lag.ts";
+import { kafkaError } from "../../errors/errors.ts";
 
 /** A broker skips the deleted jobs of a share group without a word. This finds the jobs that were unfinished `then`, and are deleted `now`. */
 export function lostJobs(

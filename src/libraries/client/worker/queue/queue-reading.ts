@@ -1,8 +1,8 @@
-import { groupFactsOf, lagFrom, type GroupFacts, type PartitionFacts } from "../../admin/lag.ts";
+import { groupFactsOf, lagFrom, type GroupFacts, type PartitionFacts } from "../../calls/lag.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../consumer/positions/list-offsets.ts";
-import { isKafkaError, kafkaError } from "../../errors.ts";
-import type { LetterListener } from "../../failures/record-retries.ts";
+import { isKafkaError, kafkaError } from "../../errors/errors.ts";
+import type { LetterListener } from "../../retries/record-retries.ts";
 import type { TopicSelection, TopicsToRead } from "../../reading/topic-selection.ts";
 import { FailedJobs } from "../../share/failed-jobs.ts";
 import { ShareCore } from "../../share/share-core.ts";

@@ -1,6 +1,6 @@
 import type { TopicMetadata } from "../../../client/cluster/cluster.ts";
 import { listOffsets, OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
-import { brokerError } from "../../../client/errors.ts";
+import { brokerError } from "../../../client/errors/errors.ts";
 import { fetchOffsets } from "../../../client/group/group-offsets.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { describeGroups } from "../../admin/groups.ts";

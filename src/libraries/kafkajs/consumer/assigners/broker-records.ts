@@ -1,7 +1,7 @@
 // `fetch` and `produce` of an assigner's broker. As in kafkajs, each is one request without retries.
 
 import { fetchByNameCall } from "../../../client/consumer/fetching/fetch-request.ts";
-import { throwOnError } from "../../../client/errors.ts";
+import { throwOnError } from "../../../client/errors/errors.ts";
 import { beforeImplicit as produceCall } from "../../../client/producer/sending/produce-request.ts";
 import { batchesIn } from "../../../../common/records/record-batch.ts";
 import { WideBatchView } from "../../../../common/records/wide-timestamps.ts";

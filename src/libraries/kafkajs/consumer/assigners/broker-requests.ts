@@ -1,5 +1,5 @@
 import { listOffsets, OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
-import { throwOnError } from "../../../client/errors.ts";
+import { throwOnError } from "../../../client/errors/errors.ts";
 import {
   offsetCommitRequest,
   offsetCommitResponse,

@@ -4,8 +4,8 @@ import type {
   FailedRecord,
   RecordRetries,
   Recovery,
-} from "../../../client/failures/record-retries.ts";
-import { acceptRequest, UnreadRequest } from "../../../client/failures/rerun-decoder.ts";
+} from "../../../client/retries/record-retries.ts";
+import { acceptRequest, UnreadRequest } from "../../../client/retries/rerun-decoder.ts";
 import type { TakenRecord } from "./fetched-batch.ts";
 import { endsHandling } from "./handler-errors.ts";
 import type { HandlerTurn } from "./handler-turn.ts";

@@ -1,5 +1,5 @@
 import { OffsetSpec } from "../../../client/consumer/positions/list-offsets.ts";
-import { KafkaError } from "../../../client/errors.ts";
+import { KafkaError } from "../../../client/errors/errors.ts";
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import { untilAborted } from "../../../../common/platform/waiting.ts";
 import { isWorthRetrying } from "../../connection/retry.ts";

@@ -2,7 +2,7 @@ import type { Cluster } from "../../../client/cluster/cluster.ts";
 import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import type { ReadHistory } from "../../../client/consumer/state/read-history.ts";
-import { RecordRetries } from "../../../client/failures/record-retries.ts";
+import { RecordRetries } from "../../../client/retries/record-retries.ts";
 import { retryPolicyOf } from "../../../client/failures/retry-policy.ts";
 import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
 import type {

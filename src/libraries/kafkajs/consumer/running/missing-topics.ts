@@ -1,4 +1,4 @@
-import { brokerError, isRetriableError } from "../../../client/errors.ts";
+import { brokerError, isRetriableError } from "../../../client/errors/errors.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { retrying } from "../../connection/retry.ts";
 import type { RunContext } from "./run-context.ts";

@@ -2,7 +2,7 @@ import type { Deadline } from "../../../client/cluster/deadline.ts";
 import { CommitQueue, isTransient } from "../../../client/consumer/group/commit-queue.ts";
 import { TransactionOffsets } from "../../../client/consumer/group/transaction-offsets.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
-import { KafkaError } from "../../../client/errors.ts";
+import { KafkaError } from "../../../client/errors/errors.ts";
 import { OffsetCommitError } from "../../../client/group/group-offsets.ts";
 import type { OffsetToCommit } from "../../../client/group/membership.ts";
 import { isCommitNote } from "../../../client/failures/commit-note.ts";

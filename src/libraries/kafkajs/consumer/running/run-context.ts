@@ -1,5 +1,5 @@
 import type { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
-import type { RecordRetries } from "../../../client/failures/record-retries.ts";
+import type { RecordRetries } from "../../../client/retries/record-retries.ts";
 import type { Membership } from "../../../client/group/membership.ts";
 import type { ClientOwner } from "../../connection/client-owner.ts";
 import type { Logger } from "../../logger.ts";

@@ -1,4 +1,4 @@
-import { readRetentions } from "../../../client/admin/topic-retention.ts";
+import { readRetentions } from "../../../client/calls/topic-retention.ts";
 import { newUuid } from "../../../../common/platform/uuid-v4.ts";
 import { untilAborted } from "../../../../common/platform/waiting.ts";
 import { TableChanged, type Attempt } from "../attempt.ts";

@@ -1,7 +1,7 @@
 import type { AssignorMember } from "../../../client/group/assignors/assignor.ts";
-import { removeMembers } from "../../../client/admin/groups.ts";
+import { removeMembers } from "../../../client/calls/groups.ts";
 import { dataIn } from "../../../client/admin/stream-programs/latest-values.ts";
-import { KafkaError } from "../../../client/errors.ts";
+import { KafkaError } from "../../../client/errors/errors.ts";
 import { ClassicMember } from "../../../client/group/classic/classic-member.ts";
 import type { GroupMetadata, RevocationReason } from "../../../client/group/membership.ts";
 import { MoldauError } from "../../../../common/core/errors.ts";

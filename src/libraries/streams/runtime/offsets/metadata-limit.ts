@@ -1,5 +1,5 @@
 /** Fits the metadata of offsets to a broker whose `offset.metadata.max.bytes` is below the default. */
-import { KafkaError, kafkaError } from "../../../client/errors.ts";
+import { KafkaError, kafkaError } from "../../../client/errors/errors.ts";
 import type { Plan } from "../../topology/plan.ts";
 import type { RuntimeContext } from "../context.ts";
 import { encodeMetadata, type OffsetMetadata, type SentTime } from "./offset-metadata.ts";

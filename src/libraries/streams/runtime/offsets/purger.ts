@@ -1,5 +1,5 @@
-import { deleteRecords } from "../../../client/admin/offsets.ts";
-import { UnsupportedError } from "../../../client/errors.ts";
+import { deleteRecords } from "../../../client/calls/offsets.ts";
+import { UnsupportedError } from "../../../client/errors/errors.ts";
 import type { RuntimeContext } from "../context.ts";
 import { isTransient } from "../retries.ts";
 import type { TaskInput } from "../tasks/task-input.ts";

@@ -2,7 +2,7 @@ import { resolveOptions } from "../../../client/consumer/consumer-options.ts";
 import { ConsumerCore } from "../../../client/consumer/core/consumer-core.ts";
 import { isLagKnown } from "../../../client/consumer/core/known-lag.ts";
 import type { AssignedPartition } from "../../../client/consumer/state/assigned-partition.ts";
-import { kafkaError, type KafkaError } from "../../../client/errors.ts";
+import { kafkaError, type KafkaError } from "../../../client/errors/errors.ts";
 import { KIB, MIB } from "../../../client/options/kinds.ts";
 import { READ_LARGE_BATCHES } from "../../../client/options/topic-limits.ts";
 import type { ConsumerRecord } from "../../../client/reading/consumer-record.ts";

@@ -1,8 +1,8 @@
 import { MoldauError } from "../../../../common/core/errors.ts";
 import { sleep } from "../../../../common/platform/waiting.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { AuthorizationError, KafkaError } from "../../../../libraries/client/errors.ts";
-import type { QuorumDescription } from "../../../../libraries/client/admin/quorum.ts";
+import { AuthorizationError, KafkaError } from "../../../../libraries/client/errors/errors.ts";
+import type { QuorumDescription } from "../../../../libraries/client/calls/quorum.ts";
 import { MoveThrottles } from "../throttles/move-throttles.ts";
 import { decideJob } from "./decide-job.ts";
 import { copiesOf, waitReason, type Copy } from "./job-progress.ts";

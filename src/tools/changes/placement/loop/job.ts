@@ -1,7 +1,7 @@
 /** What an operator asks for, and the steps that lead there. */
 import { MoldauError } from "../../../../common/core/errors.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import type { QuorumReplica } from "../../../../libraries/client/admin/quorum.ts";
+import type { QuorumReplica } from "../../../../libraries/client/calls/quorum.ts";
 import type { MoveGoal, MovePlan, PlannedLogDirMove, PlannedMove } from "../plan/plan-types.ts";
 
 export interface JoiningNode {

@@ -1,10 +1,10 @@
 /** The state of a cluster, as far as moves depend on it. */
 import { nameOfPartition, type TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { DamagedReplica } from "../../../../common/protocol/damage-report.ts";
-import type { KafkaError } from "../../../../libraries/client/errors.ts";
-import type { ConfigEntry } from "../../../../libraries/client/admin/config-values.ts";
-import type { Settled } from "../../../../libraries/client/admin/outcome.ts";
-import type { QuorumDescription } from "../../../../libraries/client/admin/quorum.ts";
+import type { KafkaError } from "../../../../libraries/client/errors/errors.ts";
+import type { ConfigEntry } from "../../../../libraries/client/calls/config-values.ts";
+import type { Settled } from "../../../../libraries/client/calls/outcome.ts";
+import type { QuorumDescription } from "../../../../libraries/client/calls/quorum.ts";
 import type {
   ObservedBroker,
   ObservedCluster,

@@ -6,29 +6,29 @@ import {
   clientError,
   KafkaError,
   UnsupportedError,
-} from "../../../../libraries/client/errors.ts";
+} from "../../../../libraries/client/errors/errors.ts";
 import {
   describeBrokersAt,
   type BrokerDescription,
-} from "../../../../libraries/client/admin/brokers.ts";
-import { describeConfigs } from "../../../../libraries/client/admin/configs.ts";
+} from "../../../../libraries/client/calls/brokers.ts";
+import { describeConfigs } from "../../../../libraries/client/calls/configs.ts";
 import {
   listTopicsAt,
   type TopicDescription,
-} from "../../../../libraries/client/admin/describe-topics.ts";
+} from "../../../../libraries/client/calls/describe-topics.ts";
 import { lacksBucket } from "../../../admin/health/bucket-health.ts";
-import { describeLogDirsAt, type LogDir } from "../../../../libraries/client/admin/log-dirs.ts";
-import { only } from "../../../../libraries/client/admin/outcome.ts";
+import { describeLogDirsAt, type LogDir } from "../../../../libraries/client/calls/log-dirs.ts";
+import { only } from "../../../../libraries/client/calls/outcome.ts";
 import {
   describeQuorumAt,
   latestObserver,
   type QuorumDescription,
-} from "../../../../libraries/client/admin/quorum.ts";
+} from "../../../../libraries/client/calls/quorum.ts";
 import {
   listReassignmentsAt,
   type OngoingReassignment,
-} from "../../../../libraries/client/admin/reassignments.ts";
-import { expectedError } from "../../../../libraries/client/admin/requests/settle.ts";
+} from "../../../../libraries/client/calls/reassignments.ts";
+import { expectedError } from "../../../../libraries/client/calls/requests/settle.ts";
 import type { ObservedLog, ObservedPartition } from "../plan/plan-types.ts";
 import { FOLLOWER_REPLICAS, LEADER_REPLICAS, RATES } from "../throttles/throttle-list.ts";
 import { CORDON_SETTINGS, isWhollyCordoned } from "./cordon.ts";

@@ -6,7 +6,7 @@ import {
   removeRaftVoter,
   type QuorumReplica,
   type VoterKey,
-} from "../../../../libraries/client/admin/quorum.ts";
+} from "../../../../libraries/client/calls/quorum.ts";
 import { isNotReady } from "./job.ts";
 import { hasFetchedSince, requireMajority } from "./voter-steps.ts";
 

@@ -1,21 +1,21 @@
 /** Sends the requests of steps. Only a later observation says whether a step is done. */
 import { nameOfPartition } from "../../../../common/core/topic-partition.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { UnsupportedError, type KafkaError } from "../../../../libraries/client/errors.ts";
+import { UnsupportedError, type KafkaError } from "../../../../libraries/client/errors/errors.ts";
 import {
   unregisterBroker,
   unregisterController,
-} from "../../../../libraries/client/admin/brokers.ts";
-import { alterConfigs } from "../../../../libraries/client/admin/configs.ts";
-import { alterReplicaLogDirs } from "../../../../libraries/client/admin/log-dirs.ts";
-import { only, type PartitionOutcome } from "../../../../libraries/client/admin/outcome.ts";
-import { addRaftVoter } from "../../../../libraries/client/admin/quorum.ts";
+} from "../../../../libraries/client/calls/brokers.ts";
+import { alterConfigs } from "../../../../libraries/client/calls/configs.ts";
+import { alterReplicaLogDirs } from "../../../../libraries/client/calls/log-dirs.ts";
+import { only, type PartitionOutcome } from "../../../../libraries/client/calls/outcome.ts";
+import { addRaftVoter } from "../../../../libraries/client/calls/quorum.ts";
 import {
   alterPartitionReassignments,
   electLeaders,
-} from "../../../../libraries/client/admin/reassignments.ts";
-import { chunksOf } from "../../../../libraries/client/admin/requests/routes.ts";
-import { expectedError } from "../../../../libraries/client/admin/requests/settle.ts";
+} from "../../../../libraries/client/calls/reassignments.ts";
+import { chunksOf } from "../../../../libraries/client/calls/requests/routes.ts";
+import { expectedError } from "../../../../libraries/client/calls/requests/settle.ts";
 import { cancelMoves, reassignKeepingFactor } from "../partition-moves.ts";
 import type { PlannedMove } from "../plan/plan-types.ts";
 import type { Transfer } from "../throttles/decide-throttles.ts";

@@ -7,7 +7,7 @@ import {
   type QuorumDescription,
   type QuorumEndpoint,
   type QuorumReplica,
-} from "../../../../libraries/client/admin/quorum.ts";
+} from "../../../../libraries/client/calls/quorum.ts";
 import { bucketHint } from "../plan/refusals.ts";
 import { notReady, refused, type JoiningNode, type NodeStep } from "./job.ts";
 import { listOf, type BrokerState } from "./observation.ts";

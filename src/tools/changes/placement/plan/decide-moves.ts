@@ -1,7 +1,7 @@
 /** Decides which replicas move where. */
 import { comparePartitions } from "../../../../common/core/topic-partition.ts";
 import { largest, pushAll } from "../../../../common/core/lists.ts";
-import type { KafkaError } from "../../../../libraries/client/errors.ts";
+import type { KafkaError } from "../../../../libraries/client/errors/errors.ts";
 import { balance } from "./balancer.ts";
 import {
   draftOf,

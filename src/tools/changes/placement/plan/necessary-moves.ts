@@ -1,5 +1,5 @@
 /** Plans the moves that a goal demands, and redirects running moves that cannot end. */
-import type { KafkaError } from "../../../../libraries/client/errors.ts";
+import type { KafkaError } from "../../../../libraries/client/errors/errors.ts";
 import {
   idsOf,
   isInSync,

@@ -1,6 +1,6 @@
 /** The input and the output of `decideMoves`. */
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
-import type { KafkaError } from "../../../../libraries/client/errors.ts";
+import type { KafkaError } from "../../../../libraries/client/errors/errors.ts";
 
 export interface ObservedLogDir {
   readonly path: string;

@@ -1,6 +1,6 @@
 /** The reasons why a goal cannot be reached. */
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";
-import { kafkaError, type KafkaError } from "../../../../libraries/client/errors.ts";
+import { kafkaError, type KafkaError } from "../../../../libraries/client/errors/errors.ts";
 import { MISSING_BUCKET_REMEDY } from "../../../../common/protocol/bucket-report.ts";
 import { idsOf, type Draft, type DraftBroker, type DraftPartition } from "./draft.ts";
 import type { MoveGoal, ObservedBroker } from "./plan-types.ts";

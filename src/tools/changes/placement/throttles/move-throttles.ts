@@ -1,6 +1,6 @@
-import { checkOutcomes } from "../../../../libraries/client/admin/outcome.ts";
+import { checkOutcomes } from "../../../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { alterConfigs, type ConfigAlteration } from "../../../../libraries/client/admin/configs.ts";
+import { alterConfigs, type ConfigAlteration } from "../../../../libraries/client/calls/configs.ts";
 import { runningTransfers, storedValueOf, type Observation } from "../loop/observation.ts";
 import {
   claimKey,

@@ -1,18 +1,18 @@
 import {
   describeCluster,
   type BrokerDescription,
-} from "../../../../libraries/client/admin/brokers.ts";
-import { ConfigResourceType } from "../../../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../../../libraries/client/admin/configs.ts";
+} from "../../../../libraries/client/calls/brokers.ts";
+import { ConfigResourceType } from "../../../../libraries/client/calls/config-values.ts";
+import { describeConfigs } from "../../../../libraries/client/calls/configs.ts";
 import {
   listTopics,
   type TopicDescription,
-} from "../../../../libraries/client/admin/describe-topics.ts";
+} from "../../../../libraries/client/calls/describe-topics.ts";
 import {
   describeLogDirs,
   type BrokerLogDirs,
-} from "../../../../libraries/client/admin/log-dirs.ts";
-import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
+} from "../../../../libraries/client/calls/log-dirs.ts";
+import { valueOf } from "../../../../libraries/client/calls/outcome.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";
 import {

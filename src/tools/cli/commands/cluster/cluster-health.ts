@@ -16,9 +16,9 @@ import {
 import { pendingChecks } from "../../../admin/health/pending-checks.ts";
 import { PERMISSION_CHECK, permissionHealth } from "../../../admin/health/permission-health.ts";
 import { strayHealth } from "../../../admin/health/stray-health.ts";
-import { expectedError } from "../../../../libraries/client/admin/requests/settle.ts";
+import { expectedError } from "../../../../libraries/client/calls/requests/settle.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { KafkaError } from "../../../../libraries/client/errors.ts";
+import { KafkaError } from "../../../../libraries/client/errors/errors.ts";
 import { largest } from "../../../../common/core/lists.ts";
 import { finalCommand } from "../../../../common/core/shell-word.ts";
 import { sleep } from "../../../../common/platform/waiting.ts";

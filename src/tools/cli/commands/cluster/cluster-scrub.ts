@@ -1,7 +1,7 @@
 import {
   describeBrokersAt,
   type BrokerDescription,
-} from "../../../../libraries/client/admin/brokers.ts";
+} from "../../../../libraries/client/calls/brokers.ts";
 import { damagedLogs, damageProblems } from "../../../admin/health/damage-health.ts";
 import { named } from "../../../admin/health/health-check.ts";
 import { askScrubber, scrubNode, type NodeScrub } from "../../../admin/scrub.ts";

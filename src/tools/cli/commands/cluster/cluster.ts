@@ -1,8 +1,8 @@
-import { describeCluster } from "../../../../libraries/client/admin/brokers.ts";
-import { listTopics } from "../../../../libraries/client/admin/describe-topics.ts";
-import { describeFeatures } from "../../../../libraries/client/admin/features.ts";
-import { listGroups } from "../../../../libraries/client/admin/groups.ts";
-import { replicaSizes } from "../../../../libraries/client/admin/log-dirs.ts";
+import { describeCluster } from "../../../../libraries/client/calls/brokers.ts";
+import { listTopics } from "../../../../libraries/client/calls/describe-topics.ts";
+import { describeFeatures } from "../../../../libraries/client/calls/features.ts";
+import { listGroups } from "../../../../libraries/client/calls/groups.ts";
+import { replicaSizes } from "../../../../libraries/client/calls/log-dirs.ts";
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";
 import { metadataVersionOfLevel } from "../../../../server/metadata/features.ts";
 import { apiOf } from "../../../../common/protocol/apis.ts";

@@ -4,7 +4,7 @@ import {
   listConfigResources,
   type ConfigChange,
   type ConfigResource,
-} from "../../../../libraries/client/admin/configs.ts";
+} from "../../../../libraries/client/calls/configs.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { pushAll } from "../../../../common/core/lists.ts";
 import { patternsArgument, type ArgumentSpec, type Options } from "../../command-line/command.ts";

@@ -2,8 +2,8 @@ import { comparePartitions } from "../../../../common/core/topic-partition.ts";
 import {
   describeLogDirs,
   type BrokerLogDirs,
-} from "../../../../libraries/client/admin/log-dirs.ts";
-import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
+} from "../../../../libraries/client/calls/log-dirs.ts";
+import { valueOf } from "../../../../libraries/client/calls/outcome.ts";
 import { selector, choice } from "../../command-line/option.ts";
 import { freeText, printItems, sizeColumn } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";

@@ -6,7 +6,7 @@ import {
   successorOf,
   type QuorumDescription,
   type QuorumReplica,
-} from "../../../../libraries/client/admin/quorum.ts";
+} from "../../../../libraries/client/calls/quorum.ts";
 import type { QuorumVoter } from "../../../../server/config/listeners.ts";
 import { ZERO_UUID } from "../../../../common/core/uuid.ts";
 import { ExitCode } from "../../terminal/exit-code.ts";

@@ -2,7 +2,7 @@ import {
   describeMetadataQuorum,
   type QuorumDescription,
   type QuorumReplica,
-} from "../../../../libraries/client/admin/quorum.ts";
+} from "../../../../libraries/client/calls/quorum.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { printItems, type Listing } from "../../output/listing.ts";
 import { field, nullable, shape, type ItemOf } from "../../output/shape.ts";

@@ -1,14 +1,14 @@
 import { planAbortAt, planAbortById } from "../../../changes/cluster/transaction-abort.ts";
-import { listTopics } from "../../../../libraries/client/admin/describe-topics.ts";
+import { listTopics } from "../../../../libraries/client/calls/describe-topics.ts";
 import { assignmentText } from "../../../admin/names/assignment-text.ts";
-import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
+import { valueOf } from "../../../../libraries/client/calls/outcome.ts";
 import {
   describeProducers,
   describeTransactions,
   listTransactions,
   type TransactionDescription,
   type TransactionListing,
-} from "../../../../libraries/client/admin/transactions.ts";
+} from "../../../../libraries/client/calls/transactions.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import type { Options } from "../../command-line/command.ts";

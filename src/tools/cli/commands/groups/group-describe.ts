@@ -1,7 +1,7 @@
-import type { GroupMember } from "../../../../libraries/client/admin/group-descriptions.ts";
-import type { GroupPartitionLag } from "../../../../libraries/client/admin/lag.ts";
+import type { GroupMember } from "../../../../libraries/client/calls/group-descriptions.ts";
+import type { GroupPartitionLag } from "../../../../libraries/client/calls/lag.ts";
 import { assignmentText } from "../../../admin/names/assignment-text.ts";
-import { tasksBySubtopology } from "../../../../libraries/client/admin/streams-groups.ts";
+import { tasksBySubtopology } from "../../../../libraries/client/calls/streams-groups.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { failingLines } from "../../resources/failing-records.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";

@@ -26,7 +26,7 @@ import { printWarnings } from "../../terminal/warnings.ts";
 import { queryCommand } from "../query-command.ts";
 import { groupArgument } from "./group-options.ts";
 import { errorMessage, errorName, heldBy } from "./group-shape.ts";
-import { describeGroups } from "../../../../libraries/client/admin/describe-groups.ts";
+import { describeGroups } from "../../../../libraries/client/calls/describe-groups.ts";
 
 /** A share group has no commits in which its members could note a failure. */
 const UNLISTED_JOBS =

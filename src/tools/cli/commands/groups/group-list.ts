@@ -1,4 +1,4 @@
-import { listGroups, type ListGroupsOptions } from "../../../../libraries/client/admin/groups.ts";
+import { listGroups, type ListGroupsOptions } from "../../../../libraries/client/calls/groups.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { patternsArgument, type Options } from "../../command-line/command.ts";
 import { selector } from "../../command-line/option.ts";

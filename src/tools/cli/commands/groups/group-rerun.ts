@@ -12,11 +12,11 @@ import {
   type RerunOptions,
   type RerunResult,
 } from "../../../../libraries/client/admin/dead-letters/act-on-letters.ts";
-import { deadLetterTopicsOf } from "../../../../libraries/client/admin/dead-letters/letter-offsets.ts";
-import { commitsOf } from "../../../../libraries/client/admin/dead-letters/letter-topics.ts";
-import { PartitionIndex } from "../../../../libraries/client/admin/requests/partition-index.ts";
+import { deadLetterTopicsOf } from "../../../../libraries/client/calls/letter-offsets.ts";
+import { commitsOf } from "../../../../libraries/client/calls/letter-topics.ts";
+import { PartitionIndex } from "../../../../libraries/client/calls/requests/partition-index.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
-import { isKafkaError } from "../../../../libraries/client/errors.ts";
+import { isKafkaError } from "../../../../libraries/client/errors/errors.ts";
 import { failureText, remedyFor } from "../../../../libraries/client/failures/failure-text.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { shellWord } from "../../../../common/core/shell-word.ts";

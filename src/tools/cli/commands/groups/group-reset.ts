@@ -7,7 +7,7 @@ import { flagsOf } from "../../command-line/declared-flags.ts";
 import { planOffsetReset } from "../../../changes/groups/offset-reset.ts";
 import { readGroup } from "../../../changes/groups/read-groups.ts";
 import type { Change, Plan } from "../../../changes/plan.ts";
-import { describeGroups } from "../../../../libraries/client/admin/describe-groups.ts";
+import { describeGroups } from "../../../../libraries/client/calls/describe-groups.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";

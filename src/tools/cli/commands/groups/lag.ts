@@ -1,8 +1,8 @@
 import { RecordCounter } from "../../../admin/counting/record-counter.ts";
 import { compareText } from "../../../../common/core/lists.ts";
-import { withoutRerunGroups } from "../../../../libraries/client/admin/dead-letters/rerun-group.ts";
-import { listGroups, type GroupListing } from "../../../../libraries/client/admin/groups.ts";
-import type { GroupLag, GroupPartitionLag } from "../../../../libraries/client/admin/lag.ts";
+import { withoutRerunGroups } from "../../../../libraries/client/failures/rerun-group.ts";
+import { listGroups, type GroupListing } from "../../../../libraries/client/calls/groups.ts";
+import type { GroupLag, GroupPartitionLag } from "../../../../libraries/client/calls/lag.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { nameOfPartition } from "../../../../common/core/topic-partition.ts";

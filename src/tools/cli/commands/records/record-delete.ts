@@ -1,6 +1,6 @@
 import { planRecordDeletion } from "../../../changes/topics/record-deletion.ts";
-import type { PositionQuery } from "../../../../libraries/client/admin/log-positions.ts";
-import { deleteRecords } from "../../../../libraries/client/admin/offsets.ts";
+import type { PositionQuery } from "../../../../libraries/client/calls/log-positions.ts";
+import { deleteRecords } from "../../../../libraries/client/calls/offsets.ts";
 import { resolvePositions } from "../../../selection/log-offsets.ts";
 import { text, fileName } from "../../command-line/option.ts";
 import { partitionsIn } from "../../files/partitions-json.ts";

@@ -13,7 +13,7 @@ import {
   describeAcls,
   type AclBinding,
   type AclFilter,
-} from "../../../../libraries/client/admin/acls.ts";
+} from "../../../../libraries/client/calls/acls.ts";
 import { aclName, principalText, resourceText } from "../../../admin/names/acl-text.ts";
 import { listAcls } from "../../../admin/list-acls.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";

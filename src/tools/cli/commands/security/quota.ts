@@ -4,7 +4,7 @@ import {
   describeClientQuotas,
   type ClientQuotas,
   type QuotaEntity,
-} from "../../../../libraries/client/admin/quotas.ts";
+} from "../../../../libraries/client/calls/quotas.ts";
 import { bytesText } from "../../../../common/core/quantity-text.ts";
 import type { ArgumentSpec } from "../../command-line/command.ts";
 import { printItems, readByPeople } from "../../output/listing.ts";

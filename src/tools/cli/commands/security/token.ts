@@ -6,7 +6,7 @@ import {
   expireDelegationToken,
   renewDelegationToken,
   type DelegationToken,
-} from "../../../../libraries/client/admin/delegation-tokens.ts";
+} from "../../../../libraries/client/calls/delegation-tokens.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { duration, text, texts } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";

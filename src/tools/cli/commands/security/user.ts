@@ -4,7 +4,7 @@ import {
   describeUserScramCredentials,
   type ScramAlteration,
   type ScramMechanism,
-} from "../../../../libraries/client/admin/scram-users.ts";
+} from "../../../../libraries/client/calls/scram-users.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import type { Options } from "../../command-line/command.ts";
 import { text, texts, whole } from "../../command-line/option.ts";

@@ -1,18 +1,18 @@
 import {
   ConfigResourceType,
   type ConfigEntry,
-} from "../../../../libraries/client/admin/config-values.ts";
-import { describeConfigs } from "../../../../libraries/client/admin/configs.ts";
+} from "../../../../libraries/client/calls/config-values.ts";
+import { describeConfigs } from "../../../../libraries/client/calls/configs.ts";
 import {
   describeTopics,
   type TopicDescription,
-} from "../../../../libraries/client/admin/describe-topics.ts";
+} from "../../../../libraries/client/calls/describe-topics.ts";
 import { describeTopicDamage, type TopicDamage } from "../../../admin/health/topic-damage.ts";
-import { replicaSizes } from "../../../../libraries/client/admin/log-dirs.ts";
-import { listLogBounds } from "../../../../libraries/client/admin/log-positions.ts";
+import { replicaSizes } from "../../../../libraries/client/calls/log-dirs.ts";
+import { listLogBounds } from "../../../../libraries/client/calls/log-positions.ts";
 import { isInternalTopic } from "../../../admin/names/internal-topics.ts";
-import { valueOf } from "../../../../libraries/client/admin/outcome.ts";
-import { withTargets } from "../../../../libraries/client/admin/target-replicas.ts";
+import { valueOf } from "../../../../libraries/client/calls/outcome.ts";
+import { withTargets } from "../../../../libraries/client/calls/target-replicas.ts";
 import { topicOwners } from "../../../admin/stream-programs/topic-owners.ts";
 import { describeTiering, type PartitionTiering } from "../../../admin/tiered-offsets.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";

@@ -1,14 +1,14 @@
 import {
   listTopics,
   type TopicDescription,
-} from "../../../../libraries/client/admin/describe-topics.ts";
+} from "../../../../libraries/client/calls/describe-topics.ts";
 import { describeTopicDamage, type TopicDamage } from "../../../admin/health/topic-damage.ts";
-import { replicaSizes } from "../../../../libraries/client/admin/log-dirs.ts";
+import { replicaSizes } from "../../../../libraries/client/calls/log-dirs.ts";
 import { isInternalTopic } from "../../../admin/names/internal-topics.ts";
 import {
   withTargets,
   type TargetedTopic,
-} from "../../../../libraries/client/admin/target-replicas.ts";
+} from "../../../../libraries/client/calls/target-replicas.ts";
 import { findTopicOwners, type TopicOwners } from "../../../admin/stream-programs/topic-owners.ts";
 import type { Cluster } from "../../../../libraries/client/cluster/cluster.ts";
 import { bytesText, countText } from "../../../../common/core/quantity-text.ts";

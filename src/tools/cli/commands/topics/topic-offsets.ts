@@ -1,4 +1,4 @@
-import { logBounds } from "../../../../libraries/client/admin/log-positions.ts";
+import { logBounds } from "../../../../libraries/client/calls/log-positions.ts";
 import { resolvePositions } from "../../../selection/log-offsets.ts";
 import { flag, text } from "../../command-line/option.ts";
 import { printItems } from "../../output/listing.ts";

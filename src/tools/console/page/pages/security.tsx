@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { AclBinding } from "../../../../libraries/client/admin/acls.ts";
-import type { ClientQuotas } from "../../../../libraries/client/admin/quotas.ts";
+import type { AclBinding } from "../../../../libraries/client/calls/acls.ts";
+import type { ClientQuotas } from "../../../../libraries/client/calls/quotas.ts";
 import {
   operationText,
   principalText,

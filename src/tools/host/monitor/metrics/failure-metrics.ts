@@ -1,5 +1,5 @@
 import type { Steps } from "../../../../server/broker/turns/turns.ts";
-import { ownerOfRerunGroup } from "../../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { ownerOfRerunGroup } from "../../../../libraries/client/failures/rerun-group.ts";
 import {
   failureOfCommit,
   marksDeadLetterTopic,

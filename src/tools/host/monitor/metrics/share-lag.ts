@@ -2,7 +2,7 @@ import { METRICS_REQUEST_MS_MAX, type Broker } from "../../../../server/broker/b
 import { partitionLag } from "../../../../common/core/counts/lag.ts";
 import type { TopicPartition } from "../../../../common/core/topic-partition.ts";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
-import { ownerOfRerunGroup } from "../../../../libraries/client/admin/dead-letters/rerun-group.ts";
+import { ownerOfRerunGroup } from "../../../../libraries/client/failures/rerun-group.ts";
 import type { LogBounds } from "./log-bounds.ts";
 
 interface ShareState extends TopicPartition {

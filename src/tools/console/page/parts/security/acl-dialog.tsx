@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { AclBinding } from "../../../../../libraries/client/admin/acls.ts";
+import type { AclBinding } from "../../../../../libraries/client/calls/acls.ts";
 import { ACL_ROLES } from "../../../../admin/names/acl-roles.ts";
 import { aclKey, operationText, resourceText } from "../../../../admin/names/acl-text.ts";
 import { RESOURCE_OPERATIONS } from "../../../../admin/names/resource-operations.ts";

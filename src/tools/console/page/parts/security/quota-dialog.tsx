@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { ClientQuotas, QuotaEntity } from "../../../../../libraries/client/admin/quotas.ts";
+import type { ClientQuotas, QuotaEntity } from "../../../../../libraries/client/calls/quotas.ts";
 import { userText } from "../../../../admin/names/acl-text.ts";
 import { changeQuotas } from "../../../../changes/declared/security.ts";
 import { ChangeDialog, type ItemDialogProps } from "./change-dialog.tsx";
