@@ -16,6 +16,7 @@ const MODULES = ["core", "storage", "raft", "cli"];
 const layers: Layers = {
   groups: Object.fromEntries(MODULES.map((name) => [name, MODULES])),
   modules: { core: [], storage: ["core"], raft: ["core"], cli: ["core", "storage"] },
+  order: {},
   files: { "src/raft/driver.ts": ["storage"] },
   tests: ["raft"],
   testsOfModules: { storage: ["cli"] },
@@ -73,7 +74,8 @@ test("the tests of a module may import the fixtures of a named module, and nothi
 test("the server and the libraries never import each other, and no folder imports one above it, whatever a module may import", () => {
   const real = readLayers();
   const modules = Object.keys(real.modules);
-  const table = { ...real, modules: Object.fromEntries(modules.map((name) => [name, modules])) };
+  const everyModule = Object.fromEntries(modules.map((name) => [name, modules]));
+  const table = { ...real, order: {}, modules: everyModule };
   const folders = ["common/core", "server/broker", "libraries/client", "tools/cli", "testing"];
   for (const file of ["a.ts", "a.test.ts"]) {
     const allowed = folders.map((from) =>
@@ -92,6 +94,22 @@ test("the server and the libraries never import each other, and no folder import
 test("a source file outside the modules of the five folders is reported", () => {
   for (const path of ["src/a.ts", "src/client/a.ts", "src/server/a.ts"])
     assert.match(checkLayers(readLayers(), [{ path, text: "" }]).join(), /is in no module/);
+});
+
+test("the folders of the client import each other in one direction, except in tests", () => {
+  const about = (from: string, to: string): string =>
+    complaintsAbout(`libraries/client/${from}`, `libraries/client/${to}`, readLayers());
+  assert.equal(about("admin/a.ts", "consumer/core/b.ts"), "");
+  assert.equal(about("consumer/a.ts", "consumer/core/b.ts"), "");
+  assert.equal(about("consumer/a.test.ts", "admin/b.ts"), "");
+  assert.match(about("consumer/core/a.ts", "admin/b.ts"), /consumer may not import admin/);
+  assert.match(about("producer/a.ts", "retries/b.ts"), /producer may not import retries/);
+  assert.match(about("admin/a.ts", "kafka.ts"), /admin may not import kafka.ts/);
+});
+
+test("a new folder or a loose file of the client needs a place in its order", () => {
+  for (const path of ["src/libraries/client/a.ts", "src/libraries/client/new/a.ts"])
+    assert.match(checkLayers(readLayers(), [{ path, text: "" }]).join(), /is in no folder/);
 });
 
 test("no module imports the simulator or another file of test/, not even in a test", () => {

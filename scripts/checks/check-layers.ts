@@ -13,6 +13,8 @@ export interface Layers {
   readonly groups: Readonly<Record<string, readonly string[]>>;
   /** The modules that each module may import. */
   readonly modules: Readonly<Record<string, readonly string[]>>;
+  /** All folders and files at the top of a module. Each may import only those that follow it, except in tests. */
+  readonly order: Readonly<Record<string, readonly string[]>>;
   /** More modules that single files may import. */
   readonly files: Readonly<Record<string, readonly string[]>>;
   /** More modules that every test and fixture may import. */
@@ -82,6 +84,20 @@ export function groupOf(path: string): string | undefined {
   return /^src\/([^/]+)\//.exec(path)?.[1];
 }
 
+/** The folder or file at the top of an ordered module that holds a source file. Its rank is -1 if the order lacks it. */
+function placeOf({ order }: Layers, path: string): { name: string; rank: number } | undefined {
+  const module = Object.keys(order).find((folder) => path.startsWith(`${folder}/`));
+  if (module === undefined || TEST_FILE.test(path)) return undefined;
+  const [name = ""] = path.slice(module.length + 1).split("/");
+  return { name, rank: order[module]!.indexOf(name) };
+}
+
+function mayImportInModule(layers: Layers, from: string, to: string): string | undefined {
+  const [user, used] = [placeOf(layers, from), placeOf(layers, to)];
+  if (user === undefined || used === undefined || user.rank <= used.rank) return undefined;
+  return `${user.name} may not import ${used.name}, which does not follow it in scripts/layers.json`;
+}
+
 function mayImport(layers: Layers, from: string, to: string): string | undefined {
   const isTest = TEST_FILE.test(from);
   const fromModule = moduleOf(from);
@@ -104,7 +120,8 @@ function mayImport(layers: Layers, from: string, to: string): string | undefined
   if (fromModule !== undefined && !isTest && /\.(?:test|fixture)\.ts$/.test(to)) {
     return "only tests may import tests and their fixtures";
   }
-  if (fromModule === undefined || fromModule === toModule) return undefined;
+  if (fromModule === undefined) return undefined;
+  if (fromModule === toModule) return mayImportInModule(layers, from, to);
   if (toModule === undefined) return "is outside the modules of src/";
   const below = layers.modules[fromModule];
   if (below === undefined) return `the module "${fromModule}" is not in scripts/layers.json`;
@@ -135,6 +152,9 @@ export function checkLayers(layers: Layers, files: readonly SourceFile[]): strin
       (groupOf(file.path) ?? "") in layers.groups && moduleOf(file.path) !== undefined;
     if (file.path.startsWith("src/") && !isPlaced && !isEntryPoint) {
       complaints.push(`${file.path} is in no module of the folders that src/README.md lists`);
+    }
+    if (placeOf(layers, file.path)?.rank === -1) {
+      complaints.push(`${file.path} is in no folder that scripts/layers.json lists for its module`);
     }
     if (!isEntryPoint && reExportPattern.test(file.text)) {
       complaints.push(`${file.path} re-exports, but is no entry point of the package`);
