@@ -47,9 +47,8 @@ const INTRODUCTION = `# Settings
 
 <!-- Made by "npm run docs" from the declarations in src/server/config; do not edit. -->
 
-Names, types, defaults and bounds are those of Apache Kafka 4.4. A node reads settings from a \`server.properties\` file, then from
-environment variables (\`KAFKA_NUM_PARTITIONS=3\`: one underscore stands for a dot, two for an underscore, three for a dash), then from
-\`--set num.partitions=3\`; later sources override earlier ones. The items of a list are separated by commas.
+Names, types, defaults and bounds are those of Apache Kafka 4.4. [Running a broker](../operate/broker.md#settings) says where a node reads them.
+The items of a list are separated by commas.
 
 The column **Changes** says how you can change a setting. *Restart* means that the node has to start again. *Broker* means that
 \`moldau config set\` can change it on one running broker, and *cluster* that it can also change it for all brokers at once.
@@ -59,7 +58,7 @@ Settings marked *not implemented* have no effect in Moldau. If such a setting wo
 policies and quota callbacks do, a node refuses every value but the default. It accepts the other unimplemented settings in files,
 environment variables and flags, and names them in one warning at startup. A running cluster refuses to change them.
 
-[Buckets](../operate/buckets.md#settings) has the settings that start with \`rsm.config.\` and \`rlmm.config.\`.
+[The rules of buckets](backup-rules.md#apache-kafka-and-aivens-plugin) have the settings that start with \`rsm.config.\` and \`rlmm.config.\`.
 \`moldau.scrub.interval.ms\` sets how often a node [verifies its records](../operate/damage.md#scrubbing).
 `;
 

@@ -119,7 +119,7 @@ test("a cluster from the page gets a fourth node, loses a disk and recovers from
 
   await site.follow("secured-add");
   const targets = ["one", "two", "three", "four"].map((host) => site.local(`${host}:9404`));
-  await using prometheus = await startPrometheus(site.folder, targets, "production-prometheus");
+  await using prometheus = await startPrometheus(site.folder, targets);
   const replicas = jsonLines(await site.admin("log-dirs --by replica"));
   assert.ok(replicas.some(({ brokerId, topic }) => brokerId === 4 && topic === "orders"));
   await shop.sell("grown");

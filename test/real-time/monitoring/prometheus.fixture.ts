@@ -34,11 +34,10 @@ export interface Prometheus extends AsyncDisposable {
 export async function startPrometheus(
   folder: string,
   targets: readonly string[],
-  block = "monitor-prometheus",
 ): Promise<Prometheus> {
   const rules = fs.readFileSync(join(RULES_FOLDER, "alerts.yaml"), "utf8");
   fs.writeFileSync(join(folder, "alerts.yaml"), rules.replaceAll(/for: \d+m/g, "for: 2s"));
-  const config = markedBlock(block)
+  const config = markedBlock("monitor-prometheus")
     .replaceAll("15s", "2s")
     .replace(
       /targets: .*/,
