@@ -101,11 +101,11 @@ const pages: readonly Page[] = [
   },
 ];
 
-/** Schemas get a table instead of a section each; `docs/internals/formats.md` lists their fields. */
+/** Schemas get a table instead of a section each. */
 const SCHEMAS = `## Schemas
 
 Each message and stored record has a schema \`name\`. It decodes to \`ValueOf<typeof name>\`, and encodes
-\`InputOf<typeof name>\`. [formats.md](../../internals/formats.md) lists them with their versions; their fields are in the files.
+\`InputOf<typeof name>\`. Their fields and versions are in the files.
 `;
 
 const kinds: readonly (readonly [kind: ExportedName["kind"], title: string])[] = [

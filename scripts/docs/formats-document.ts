@@ -1,8 +1,6 @@
 /** Makes `docs/internals/formats.md` from the schemas in `src/common/protocol`, and from the pages about formats in this folder. */
 import { readFileSync } from "node:fs";
 import { backupSchemas } from "../../src/server/backup/format/schemas.ts";
-import { storedRecords } from "../../src/common/protocol/all-records.ts";
-import { apiMessages } from "../../src/common/protocol/all-messages.ts";
 import { apis, type Api } from "../../src/common/protocol/apis.ts";
 import { DIFFERENCE_KINDS } from "../../src/common/protocol/restore-difference.ts";
 import { type AnyField, type AnyMessage, type Fields } from "../../src/common/protocol/schema.ts";
@@ -12,34 +10,20 @@ const INTRODUCTION = `# Formats
 
 <!-- Made by "npm run docs" from the schemas in src/common/protocol and scripts/docs/*-formats.md; do not edit. -->
 
-## Requests
+## Kafka's requests and records
 
-*Versions* are those for which Moldau has a schema. *Announced* is the range in the ApiVersions response of Apache Kafka 4.4. *Flexible* is
-the first version with compact lengths and tagged fields. A broker passes the *forwarded* requests on to the controller. Moldau announces
-only the requests that it implements, and \`moldau cluster api-versions\` lists them.
-`;
+Requests, responses and stored records have the formats of Apache Kafka 4.4. \`src/common/protocol\` declares their fields, and
+[\`moldau/protocol\`](../reference/api/protocol.md) exports these schemas. \`moldau log dump\` prints the files in which a node stores records.
 
-const RECORDS = `## Stored records
-
-Each record with its versions and fields. A field has its type, and its versions if it is not in all. \`[…]\` is an array, \`?\` may be
-null, \`#n\` is a tagged field. \`moldau log dump\` prints the files in which a node stores such records.
+The table has the versions for which Moldau has a schema. A node announces only the requests that it implements, and
+\`moldau cluster api-versions\` lists them.
 `;
 
 export function formatsDocument(): string {
-  const heads = ["Key", "Name", "Versions", "Announced", "Flexible", "Served by", ""];
-  const rows = apis.map(apiRow);
+  const heads = ["Key", "Name", "Versions", "Served by"];
+  const rows = apis.filter(({ maxVersion }) => maxVersion >= 0).map(apiRow);
   const lines = [heads, heads.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  const parts = [
-    INTRODUCTION,
-    `${lines.join("\n")}\n`,
-    fieldCount(),
-    privateOperationsSection(),
-    RECORDS,
-  ];
-  for (const [module, messages] of Object.entries(storedRecords)) {
-    parts.push(`### ${module}\n`);
-    parts.push(`${messages.map(recordLine).join("\n")}\n`);
-  }
+  const parts = [INTRODUCTION, `${lines.join("\n")}\n`, privateOperationsSection()];
   for (const name of [
     "damage-formats.md",
     "throttle-formats.md",
@@ -62,38 +46,8 @@ export function formatsDocument(): string {
   return parts.join("\n");
 }
 
-function apiRow(api: Api): string[] {
-  const range = (min: number, max: number): string => (max < 0 ? "retired" : `${min}–${max}`);
-  const marks = [
-    api.forwardable ? "forwarded" : "",
-    api.clusterAction ? "between nodes" : "",
-    api.maxStableVersion < api.maxVersion ? `${api.maxVersion} unstable` : "",
-  ];
-  return [
-    String(api.key),
-    api.name,
-    range(api.minVersion, api.maxVersion),
-    range(...api.advertised),
-    api.flexibleFrom < 0 ? "" : String(api.flexibleFrom),
-    api.listeners.join(", "),
-    marks.filter((mark) => mark !== "").join(", "),
-  ];
-}
-
-function fieldCount(): string {
-  let count = 0;
-  const walk = (fields: Fields): void => {
-    for (const field of Object.values(fields)) {
-      count++;
-      const inner = structOf(field);
-      if (inner !== undefined) walk(inner);
-    }
-  };
-  for (const { request, response } of apiMessages) {
-    walk(request.fields);
-    walk(response.fields);
-  }
-  return `${apiMessages.length} APIs, ${count} fields.\n`;
+function apiRow({ key, name, minVersion, maxVersion, listeners }: Api): string[] {
+  return [String(key), name, `${minVersion}–${maxVersion}`, listeners.join(", ")];
 }
 
 function structOf(field: AnyField): Fields | undefined {
