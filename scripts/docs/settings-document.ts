@@ -43,6 +43,13 @@ const OTHERS: readonly (readonly [string, readonly Setting[]])[] = [
   ["Quotas of addresses", ipQuotaSettings],
 ];
 
+type Column = readonly [head: string, cellOf: (declared: Setting) => string];
+
+const DEFAULT: Column = ["Default", defaultOf];
+const VALUE: Column = ["Value", allowedValues];
+const CHANGES: Column = ["Changes", changesOf];
+const INHERITS: Column = ["Inherits from", inheritsOf];
+
 const INTRODUCTION = `# Settings
 
 <!-- Made by "npm run docs" from the declarations in src/server/config; do not edit. -->
@@ -54,7 +61,7 @@ The column **Changes** says how you can change a setting. *Restart* means that t
 \`moldau config set\` can change it on one running broker, and *cluster* that it can also change it for all brokers at once.
 **Inherits from** names the broker setting that applies if a topic or group has no value of its own.
 
-Settings marked *not implemented* have no effect in Moldau. If such a setting would protect, limit or move data, as Java
+Settings marked [*not implemented*](#broker-settings-that-are-not-implemented) have no effect in Moldau. If such a setting would protect, limit or move data, as Java
 policies and quota callbacks do, a node refuses every value but the default. It accepts the other unimplemented settings in files,
 environment variables and flags, and names them in one warning at startup. A running cluster refuses to change them.
 
@@ -66,30 +73,28 @@ export function settingsDocument(): string {
   const parts = [INTRODUCTION];
 
   parts.push("## Brokers and controllers\n");
-  for (const [title, list] of BROKER) parts.push(section("###", title, list, true));
-  for (const [title, list] of OTHERS) parts.push(section("##", title, list, false));
+  for (const [title, list] of BROKER) {
+    const implemented = list.filter((declared) => declared.implemented);
+    parts.push(section(`### ${title}`, implemented, [DEFAULT, VALUE, CHANGES]));
+  }
+  for (const [title, list] of OTHERS)
+    parts.push(section(`## ${title}`, list, [DEFAULT, VALUE, INHERITS]));
+  const others = BROKER.flatMap(([, list]) => list).filter((declared) => !declared.implemented);
+  parts.push(section("## Broker settings that are not implemented", others, [DEFAULT, VALUE]));
   return parts.join("\n");
 }
 
-function section(
-  level: string,
-  title: string,
-  list: readonly Setting[],
-  isBroker: boolean,
-): string {
-  const columns = isBroker ? ["Changes"] : ["Inherits from"];
-  const heads = ["Setting", "Default", "Value", ...columns, "Meaning"];
+function section(heading: string, list: readonly Setting[], columns: readonly Column[]): string {
+  const heads = ["Setting", ...columns.map(([head]) => head), "Meaning"];
   const rows = [...list]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((declared) => [
       `\`${declared.name}\``,
-      defaultOf(declared),
-      allowedValues(declared),
-      isBroker ? changesOf(declared) : inheritsOf(declared),
+      ...columns.map(([, cellOf]) => cellOf(declared)),
       declared.implemented ? declared.about : `*Not implemented.* ${declared.about}`,
     ]);
   const lines = [heads, heads.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
-  return `${level} ${title}\n\n${lines.join("\n")}\n`;
+  return `${heading}\n\n${lines.join("\n")}\n`;
 }
 
 /** The type of a setting, and its bounds if it has any. */
