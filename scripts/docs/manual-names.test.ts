@@ -28,7 +28,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   kafkajs: "resolveOffset fromBeginning requestQueue",
   MirrorMaker: "config.properties.exclude replication.policy.class offset.lag.max",
   NestJS: "enableShutdownHooks",
-  Node: "--jitless --permission --allow-fs-read --max-old-space-size --max-semi-space-size createRequire process.exit fs.statfs",
+  Node: "--jitless --permission --allow-fs-read --max-old-space-size --max-semi-space-size createRequire globalThis process.exit fs.statfs",
   OpenSSL: "emailAddress",
   Testcontainers:
     "withWaitStrategy withEnvironment withEnv forLogMessage asCompatibleSubstituteFor",
