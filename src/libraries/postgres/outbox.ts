@@ -127,7 +127,7 @@ export class Outbox<Tx = unknown> {
   }
 
   /**
-   * Starts a worker whose function gets an open transaction. A record's rows, its events and the mark that it is done commit together,
+   * Starts a worker whose function gets an open transaction. Your database writes, your events and the record's id commit together,
    * once. An outage of the database or a wait for a lock is no attempt. The worker also starts the relay, which runs until the client is closed.
    *
    * @throws KafkaError `INVALID_ARGUMENT` for invalid options, and if the outbox has no option `transaction`

@@ -20,7 +20,7 @@ export interface RetryLaterOptions {
   readonly cause?: unknown;
 }
 
-/** Throw this for an outage or a rate limit. The record runs again, and uses up no attempt. */
+/** Throw this for an outage or a rate limit. The record runs again, and this does not count as an attempt. */
 export class RetryLater extends Error {
   override readonly name: string = "RetryLater";
   /** How long the worker, the key or the job waits. */
