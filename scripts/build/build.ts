@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { arrangeDeclarations, bundleLibrary } from "./bundle-library.ts";
 import { bundleCommandLine } from "./bundle.ts";
 import { buildConsolePage } from "./console-page.ts";
-import { packKafkajsPackage } from "./kafkajs-package.ts";
 import { binary, printResult, root, run, runSteps } from "../lib.ts";
 
 const dist = join(root, "dist");
@@ -48,8 +47,7 @@ const failed = await runSteps(
         return "";
       },
     },
-    { name: "replacement of kafkajs", run: () => packKafkajsPackage(dist) },
   ],
   1,
 );
-printResult(5 - failed, failed);
+printResult(4 - failed, failed);

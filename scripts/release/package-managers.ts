@@ -5,7 +5,6 @@
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { KAFKAJS_PACKAGE_FILE } from "../build/kafkajs-package.ts";
 import { dropInPackage, smallPackages } from "../build/small-packages/small-packages.ts";
 import { markedBlock } from "../docs/marked-blocks.ts";
 import { binary, environmentOf, root, run, runNpm, type Step } from "../lib.ts";
@@ -91,10 +90,9 @@ const manifestBefore = {
   },
 };
 
-const TYPED_PROGRAM = `import kafkajs, { Kafka, type Producer } from "kafkajs";
+const TYPED_PROGRAM = `import kafkajs, { Kafka, type Admin, type Producer } from "kafkajs";
 import type { Consumer } from "kafkajs/types";
-import dropIn, { type Admin } from "moldau/kafkajs";
-const kafka: Kafka = new dropIn.Kafka({ brokers: [], logLevel: kafkajs.logLevel.WARN });
+const kafka: Kafka = new kafkajs.Kafka({ brokers: [], logLevel: kafkajs.logLevel.WARN });
 export const all: [Producer, Consumer, Admin] = [kafka.producer(), kafka.consumer({ groupId: "g" }), kafka.admin()];
 // @ts-expect-error
 kafka.consumer({});
@@ -143,21 +141,18 @@ export function copyPackedFiles(tarball: string, clone: string): void {
   for (const file of [tarball, ...smallPackages.map(tarballOf)]) {
     fs.cpSync(file, join(clone, ".cache", "package", basename(file)));
   }
-  fs.cpSync(join(root, "dist", KAFKAJS_PACKAGE_FILE), join(clone, "dist", KAFKAJS_PACKAGE_FILE));
 }
 
 /** A way to replace kafkajs. It is the first word of its marks in the manual. */
-type Way = "drop-in" | "vendored" | "alias";
+type Way = "vendored" | "alias";
 
 function editAsInManual(project: string, { override }: PackageManager, way: Way): void {
-  // The manual shows the overrides once, and says which path the other ways put in.
+  // The manual shows the overrides once, and says which path the alias replaces.
   const block = (name: string): string => {
     const vendored = markedBlock(`vendored ${name}`);
-    if (way === "vendored") return vendored;
-    if (way === "alias") return vendored.replace(/file:.*tgz/, markedBlock("alias").trim());
-    return name === "dependencies"
-      ? markedBlock("drop-in dependencies")
-      : vendored.replace(/moldau-kafkajs.*tgz/, KAFKAJS_PACKAGE_FILE);
+    return way === "alias"
+      ? vendored.replace(/file:.*tgz/, markedBlock("alias").trim())
+      : vendored;
   };
   const fields = (name: string) => JSON.parse(`{${block(name)}}`) as Record<string, object>;
   const dependencies = {
@@ -178,13 +173,11 @@ function undoEdits(project: string): void {
   fs.rmSync(join(project, "pnpm-workspace.yaml"), { force: true });
 }
 
-async function checkTypes(project: string, way: Way): Promise<void> {
-  const program =
-    way === "drop-in" ? TYPED_PROGRAM : TYPED_PROGRAM.replace("moldau/kafkajs", "kafkajs");
+async function checkTypes(project: string): Promise<void> {
   const files = ["typed.cts", "typed.mts"];
-  fs.writeFileSync(join(project, "typed.cts"), program);
+  fs.writeFileSync(join(project, "typed.cts"), TYPED_PROGRAM);
   // An ES module cannot import a folder.
-  fs.writeFileSync(join(project, "typed.mts"), program.replace("/types", "/types/index.js"));
+  fs.writeFileSync(join(project, "typed.mts"), TYPED_PROGRAM.replace("/types", "/types/index.js"));
   const types = ["--types", "node", "--typeRoots", join(root, "node_modules", "@types")];
   const args = ["--noEmit", "--strict", "--module", "nodenext", ...types, ...files];
   succeeded(await run(binary("tsc"), args, { cwd: project }));
@@ -225,10 +218,11 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
     await install(["install"], "kafkajs 2.2.4");
     const lockBefore = fs.readFileSync(join(project, manager.lockFile));
 
-    const replace = async (way: Way, version: string): Promise<void> => {
+    const { version } = dropInPackage;
+    const replace = async (way: Way): Promise<void> => {
       editAsInManual(project, manager, way);
       await install(["install"], `moldau-kafkajs ${version}`);
-      if (!manager.hasOwnLoader) await checkTypes(project, way);
+      if (!manager.hasOwnLoader) await checkTypes(project);
       fs.rmSync(join(project, "node_modules"), { recursive: true, force: true });
       await install(manager.fromLockFile, `moldau-kafkajs ${version}`);
 
@@ -239,16 +233,13 @@ async function rollForwardAndBack(manager: PackageManager, tarball: string): Pro
 
     const clone = join(scratch, "clone");
     copyPackedFiles(tarball, clone);
-    for (const mark of ["drop-in files", "vendored files"]) {
-      succeeded(await run("sh", ["-ec", markedBlock(mark)], { ...options, cwd: clone }));
-    }
-    await replace("drop-in", "2.3.0");
-    await replace("vendored", dropInPackage.version);
+    succeeded(await run("sh", ["-ec", markedBlock("vendored files")], { ...options, cwd: clone }));
+    await replace("vendored");
     if (!requests.includes("/kafkajs"))
       return "the package manager did not use the test's registry";
     const ours = requests.filter((url) => url.includes("moldau"));
     await publishSmallPackages(registry.url, options);
-    await replace("alias", dropInPackage.version);
+    await replace("alias");
     return ours.map((url) => `the registry was asked for ${url}\n`).join("");
   } finally {
     registry.close();
