@@ -76,9 +76,9 @@ export interface SelectedRecord {
   readonly value: string | null;
   readonly headers: Headers;
   /** The bytes of the key. Like `valueBytes`, they are left out of JSON and of a spread, and keep the broker's whole response in memory. */
-  readonly keyBytes?: Buffer | null;
+  readonly keyBytes: Buffer | null;
   /** The bytes of the value. */
-  readonly valueBytes?: Buffer | null;
+  readonly valueBytes: Buffer | null;
 }
 
 /**

@@ -43,7 +43,7 @@ export interface Lag {
    * The number of offsets up to the ends of all assigned partitions. It is `undefined` while that is unknown, as in an
    * outage, so use it for probes and alerts.
    */
-  readonly current?: number | undefined;
+  readonly current: number | undefined;
   /** The sum over `partitions`, however old their last responses are. */
   readonly total: number;
   /** Partitions for which a broker has answered since they were assigned. */
