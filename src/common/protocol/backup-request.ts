@@ -86,7 +86,7 @@ const describedPoint = struct("DescribedPoint", {
   remainingMs: int64("0+"),
   events: array("0+", historyEvent),
   holds: array("0+", "string"),
-  /** Why the point is kept, such as `hourly`. Older brokers do not say. */
+  /** Why the point is kept, such as `hourly`. */
   reasons: array("0+", "string", { tag: 20, taggedVersions: "0+" }),
 });
 export type DescribedPoint = ValueOf<typeof describedPoint>;

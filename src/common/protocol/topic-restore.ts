@@ -12,9 +12,7 @@ export const restoreChoice = struct("RestoreChoice", {
   /** No later point is chosen; −1 for no limit. */
   timeMs: int64("0+", { default: -1 }),
   withGroups: bool("0+"),
-  /** An older broker ignores this, and so refuses a target that exists. */
   replace: bool("0+", { tag: 0, taggedVersions: "0+" }),
-  /** An older broker ignores this, and so refuses a point that lacks objects. */
   skipDamaged: bool("0+", { tag: 1, taggedVersions: "0+" }),
 });
 export type RestoreChoice = Omit<ValueOf<typeof restoreChoice>, "replace" | "skipDamaged"> & {
@@ -53,7 +51,7 @@ export const topicRestorePlan = struct("TopicRestorePlan", {
   schemas: array("0+", savedSchema, { tag: 3, taggedVersions: "0+" }),
   /** The offsets that are left out, as the restore order lists them; empty if there are none. */
   gaps: string("0+", { tag: 4, taggedVersions: "0+" }),
-  /** The topic as it returns. An older broker leaves this out, and does not know `READ_TOPIC` either. */
+  /** The topic as it returns. */
   source: nested("0+", savedTopic, { tag: 5, taggedVersions: "0+" }),
   /** The same topic in the last point that has it, if that point is a later one. */
   latest: nested("0+", savedTopic, { tag: 6, taggedVersions: "0+" }),

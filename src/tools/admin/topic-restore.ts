@@ -45,6 +45,8 @@ export async function planRestore(
   choice: RestoreChoice,
 ): Promise<TopicRestorePlan> {
   const plan = await prepare(cluster, choice, { isDryRun: true });
+  // Without the source, the plan could not say which records the restore loses.
+  if (plan.source.point === "") throw cannotRestore("a broker of an earlier version");
   if (plan.isUnderWay) return plan;
   await checkBrokers(cluster);
   const error = await checkCreation(cluster, choice.target, plan);
@@ -193,8 +195,11 @@ async function checkBrokers(cluster: Cluster): Promise<void> {
   const unable = (await bucketReports(cluster)).find(
     ({ bucket }) => bucket?.restore.isSupported !== true || !bucket.restore.supportsGaps,
   );
-  if (unable === undefined) return;
-  throw new MoldauError(`${unable.broker} cannot restore topics`, {
+  if (unable !== undefined) throw cannotRestore(unable.broker);
+}
+
+function cannotRestore(broker: string): MoldauError {
+  return new MoldauError(`${broker} cannot restore topics`, {
     code: "TOPIC_RESTORE_REFUSED",
     remedy: "Run this version of Moldau on all brokers, with backups on.",
   });

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { differenceOf } from "../../../src/common/protocol/restore-difference.ts";
-import { NO_SAVED_TOPIC } from "../../../src/common/protocol/saved-topic.ts";
 import { pointName } from "../../../src/server/backup/format/keys.ts";
 import { planRestore } from "../../../src/tools/admin/topic-restore.ts";
 import { findLaterWork } from "../../../src/tools/changes/restore/later-work.ts";
@@ -75,7 +74,7 @@ for (const isEmpty of [false, true])
       assert.ok(tookMs < 2_000, `${tookMs} ms`);
     }));
 
-test("the replaced topic is counted again only if it was saved, and the broker can read it", () =>
+test("the replaced topic is counted again only if it was saved", () =>
   withOperator({ configs: UNTIERED }, async (operator, _, backup) => {
     await using kafka = await operator.connect();
     await operator.ok("backup now");
@@ -87,9 +86,6 @@ test("the replaced topic is counted again only if it was saved, and the broker c
     const { recount } = await findLaterWork(kafka.cluster, choice, plan);
     assert.equal((await recount(later))[0]?.count, 2);
     assert.deepEqual(await recount(""), []);
-    // An older broker leaves out the source.
-    const older = await findLaterWork(kafka.cluster, choice, { ...plan, source: NO_SAVED_TOPIC });
-    assert.deepEqual(await older.recount(later), []);
   }));
 
 test("the plan for a deleted topic counts its saved newer records, and otherwise warns of reused offsets only if its end is unknown", () =>

@@ -11,7 +11,6 @@ import { silentLogger } from "../../../src/common/logging/logger.ts";
 import { Kafka } from "../../../src/libraries/client/kafka.ts";
 import { Transaction } from "../../../src/libraries/client/producer/transactions/transaction.ts";
 import { json, topic } from "../../../src/index.ts";
-import { NO_SAVED_TOPIC } from "../../../src/common/protocol/saved-topic.ts";
 import { Machines } from "../../cli/machines.fixture.ts";
 import { runWith } from "../../client/documented-program.fixture.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
@@ -44,7 +43,7 @@ function commit(kafka: Kafka, group: string, offset: number): Promise<unknown> {
 test("the plan leads with the numbers of each group, and the unprocessed records return once", () =>
   withOperator(
     { configs: UNTIERED, set: ["share.coordinator.state.topic.num.partitions=1"] },
-    async (operator, tiered) => {
+    async (operator) => {
       await using kafka = await operator.connect();
       await write(kafka, "a b");
       await commit(kafka, "bill'ing", 2);
@@ -71,18 +70,6 @@ test("the plan leads with the numbers of each group, and the unprocessed records
       ];
       for (const [index, line] of expected.entries()) assert.match(warningsOf(plan)[index]!, line);
       assert.doesNotMatch(warningsOf(plan).join(), /resume-cleanup|producers wait/);
-
-      const { restores } = tiered.node().broker.backup!;
-      const planInBroker = restores.plan.bind(restores);
-      restores.plan = async (...given) => ({
-        ...(await planInBroker(...given)),
-        source: NO_SAVED_TOPIC,
-        latest: NO_SAVED_TOPIC,
-      });
-      const withOlderBroker = await operator.ok(`${restoreTo(point)} --dry-run`);
-      assert.match(withOlderBroker, /warning: orders loses 5 newer records/);
-      assert.doesNotMatch(withOlderBroker, /keep-newer/);
-      restores.plan = planInBroker;
 
       await write(kafka, "h");
       const [{ recounted }] = await plan.apply();

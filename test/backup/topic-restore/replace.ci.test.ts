@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { changeSeal } from "../../../src/tools/admin/restore/topic-seal.ts";
+import { NO_SAVED_TOPIC } from "../../../src/common/protocol/saved-topic.ts";
 import { planRestore, startRestore } from "../../../src/tools/admin/topic-restore.ts";
 import { SEAL_MS } from "../../../src/common/core/restored-topic.ts";
 import { UNTIERED } from "../points/backed-up-cluster.fixture.ts";
@@ -101,5 +102,16 @@ test("a restore is refused until no broker of version 0.2.0 is left", () =>
     restores.report = (point) => ({ ...report(point), supportsGaps: false });
     await operator.fails("topic restore orders --as copy --yes", /node-2.* cannot restore topics/);
     restores.report = report;
+    await operator.ok("topic restore orders --as copy --yes");
+  }));
+
+test("a restore is refused if a broker of version 0.3.0 has left the source out of its plan", () =>
+  withOperator({}, async (operator, tiered, backup) => {
+    await backup.next();
+    const { restores } = tiered.node().broker.backup!;
+    const plan = restores.plan.bind(restores);
+    restores.plan = async (...given) => ({ ...(await plan(...given)), source: NO_SAVED_TOPIC });
+    await operator.fails("topic restore orders --as copy --yes", /earlier version cannot restore/);
+    restores.plan = plan;
     await operator.ok("topic restore orders --as copy --yes");
   }));

@@ -52,7 +52,6 @@ type NewTopic = Pick<
   | "replicas"
   | "settings"
   | "suspended"
-  | "warnings"
   | "differences"
   | "replacedId"
   | "undoPoint"
@@ -91,8 +90,6 @@ export async function planNewTopic(
     [CLEANUP_NOTE, formatSuspended(suspended)],
     [RESTORE_SETTING, formatRestoreOrder(order)],
   ]);
-  // Older clients show only the warnings.
-  const warned = [...differences, ...readers.differences];
   return {
     replicas,
     settings: Array.from(requested, ([name, value]) => ({ name, value })),
@@ -102,12 +99,12 @@ export async function planNewTopic(
     replacedId: replaced?.id ?? ZERO_UUID,
     undoPoint: undoPointOf(current, target),
     schemas: schemas ?? [],
-    warnings: warned.map(({ message }) => message),
     differences: [
       ...(replaced === undefined
         ? []
         : replacementDifferences(current, replaced, partitions.length)),
-      ...warned,
+      ...differences,
+      ...readers.differences,
       ...(schemas === undefined ? [UNKNOWN_SCHEMAS] : []),
       ...settingDifferences({
         broker: config,

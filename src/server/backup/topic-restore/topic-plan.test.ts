@@ -62,7 +62,7 @@ test("a plan adds up the partitions, and has no more replicas than the cluster h
     assert.deepEqual([plan.warnings, plan.groups], [[], []]);
     assert.partialDeepStrictEqual((await planOrders(scene, {}, brokerRecords(1))).plan, {
       replicas: 1,
-      warnings: ["The topic had 2 replicas, but the cluster has only 1 broker."],
+      differences: [{ message: "The topic had 2 replicas, but the cluster has only 1 broker." }],
     });
   }));
 

@@ -79,7 +79,7 @@ export async function planTopicRestore(
     offsets,
     sizeBytes: order.sizeBytes,
     groups: readers.groups,
-    warnings: [...warnings, ...created.warnings],
+    warnings,
     differences: [
       ...differences,
       ...planned.flatMap(gapDifferences),

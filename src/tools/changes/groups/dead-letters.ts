@@ -130,6 +130,6 @@ async function shareReaderWarnings(
     .filter((topic) => !read.has(topic))
     .map(
       (topic) =>
-        `No member of the group reads ${topic}. Queued letters run only when a worker newer than Moldau 0.4.0 has that topic as its deadLetter. If the worker lacks a permission, its log has the command that grants it.`,
+        `No member of the group reads ${topic}. Queued letters run only when a worker has that topic as its deadLetter. If the worker lacks a permission, its log has the command that grants it.`,
     );
 }

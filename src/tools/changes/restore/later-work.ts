@@ -1,7 +1,6 @@
 /** Collects what has happened to a topic since the state that a restore returns. */
 import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { sourcesIn } from "../../../common/core/restored-topic.ts";
 import { ZERO_UUID } from "../../../common/core/uuid.ts";
 import type { RestoreChoice, TopicRestorePlan } from "../../../common/protocol/topic-restore.ts";
 import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
@@ -39,17 +38,16 @@ export async function findLaterWork(
   plan: TopicRestorePlan,
 ): Promise<LaterWork> {
   const { target: name } = choice;
-  const isOlderBroker = plan.source.point === "";
-  const restored = isOlderBroker ? sourceInNotes(plan) : plan.source;
+  const restored = plan.source;
   const names = new Set((await listTopics(cluster, {})).map((topic) => topic.name));
   const topic = {
     name,
     readers: plan.groups,
-    openBatches: plan.source.openBatches,
+    openBatches: restored.openBatches,
     restoresGroups: choice.withGroups,
     isCompacted: plan.suspended.some((setting) => setting.name.includes("compaction")),
     hasFirstRecords: plan.offsets === restored.logs.reduce((sum, { end }) => sum + end, 0),
-    canKeep: !isOlderBroker && !holdsState(name, names),
+    canKeep: !holdsState(name, names),
   };
   const restore = { cluster, plan, restored, topic };
   // A copy under another name takes nothing away.
@@ -92,11 +90,11 @@ async function ofPresent(restore: Restore, former: readonly Consequence[]): Prom
 }
 
 async function ofReplaced(
-  { cluster, plan, restored, topic }: Restore,
+  { cluster, restored, topic }: Restore,
   point: string,
   counted?: Pick<LaterTopic, "counts"> & { readonly topicId: string },
 ): Promise<Consequence[]> {
-  if (point === "" || plan.source.point === "") return [];
+  if (point === "") return [];
   const saved = await orUnknown(describeSavedTopic(cluster, { topic: topic.name, point }));
   if (saved === undefined) return [unknownLoss(topic)];
   const { topicId, logs, progress } = saved;
@@ -159,13 +157,4 @@ function unknownLoss(topic: Restore["topic"]): Consequence {
     topic,
     `It is unknown how many newer records ${topic.name} loses, and which of them its groups have passed.`,
   );
-}
-
-/** An older broker describes the source only in the notes of the new topic. */
-function sourceInNotes({ settings }: TopicRestorePlan): TopicVersion {
-  const [source, ...sources] = sourcesIn(
-    new Map(settings.map(({ name, value }) => [name, value ?? ""])),
-  );
-  const logs = source?.endOffsets.map((end) => ({ first: 0, end, epochs: [] })) ?? [];
-  return { topicId: source?.topicId ?? ZERO_UUID, sources, logs };
 }

@@ -24,7 +24,7 @@ const pointShape = shape("RecoveryPoint", "one recovery point", {
     topicCount: field.integer("number of all topics"),
   }),
   holds: field.list(field.text(""), "the names of its holds"),
-  reasons: field.list(field.text(""), "why it is kept, such as hourly; empty for older brokers"),
+  reasons: field.list(field.text(""), "why it is kept, such as hourly"),
 });
 
 type PointRow = ItemOf<typeof pointShape>;
