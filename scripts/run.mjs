@@ -13,7 +13,7 @@ import { swallowedFlagMessage } from "./setup/swallowed-flags.mjs";
 const PARENT_CHECK_MS = 250;
 
 /**
- * The file of each npm script. `bundled`: runs as a bundle, and needs no development tools;
+ * The file of each command. `bundled`: runs as a bundle, and needs no development tools;
  * `startsBundle`: its nodes and commands run the bundle, unless `MOLDAU_BIN` names another Moldau.
  * @type {Record<string, { file: string, before?: string[], bundled?: boolean, fromSource?: boolean, startsBundle?: boolean }>}
  */
@@ -50,6 +50,46 @@ const commands = {
   docs: { file: "scripts/docs/docs.ts" },
   site: { file: "scripts/site/site.ts" },
 };
+
+/**
+ * The npm scripts that stand for several commands, as in `npm run fuzz -- sim`. Other scripts start such a command by
+ * its name alone.
+ * @type {Record<string, Record<string, string>>}
+ */
+const groups = {
+  fuzz: {
+    sim: "run nodes under simulated faults",
+    liveness: "keep one fault for ever, and check that a service resumes",
+    week: "make an operator's mistakes, and check that the advised restores undo them",
+    moves: "add, remove and replace simulated nodes with interrupted commands",
+    "streams-sql": "compare generated stream programs with SQL",
+    chaos: "kill real nodes or damage their files while clients work",
+    soak: "watch the client's memory over a long run",
+    "soak-cluster": "watch three real nodes over a long run",
+    scenarios: "plant known bugs, which the simulator must find",
+    hunt: "run the generators in turn with new seeds",
+  },
+  task: {
+    interop: "run the tests with other clients and with Apache Kafka",
+    mutate: "measure whether the tests notice small changes to the source",
+    "release-check": "run the checks that a release needs besides .ci/run",
+    "kafka-fixtures": "make the fixtures that come from Apache Kafka again",
+    golden: "check the codecs against messages that Kafka's serializers wrote",
+    screenshots: "take the pictures of the manual",
+  },
+};
+
+/** Exits with the list of the group's commands unless `name` is one of them. */
+function checkMember(group, name = "--help") {
+  if (Object.hasOwn(groups[group], name)) return;
+  const rows = Object.entries(groups[group]).map(
+    ([member, about]) => `  ${member.padEnd(16)}${about}`,
+  );
+  const usage = `Usage\n  npm run ${group} -- NAME [options]\n\nNames\n${rows.join("\n")}`;
+  if (name !== "--help" && name !== "-h") fail(`${group} has no command "${name}"\n\n${usage}`, 2);
+  console.log(usage);
+  process.exit(0);
+}
 
 /** Runs a program in this process, which saves the start and the memory of a second one. */
 async function runHere(file, args) {
@@ -93,7 +133,12 @@ function whenNpmIsGone(end) {
   watch.unref();
 }
 
-const [, , name = "", ...rest] = process.argv;
+const words = process.argv.slice(2);
+if (Object.hasOwn(groups, words[0])) {
+  const group = words.shift();
+  checkMember(group, words[0]);
+}
+const [name = "", ...rest] = words;
 const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
 if (command === undefined) {
   fail(`no such script "${name}"; there are ${Object.keys(commands).join(", ")}.`, 2);

@@ -1,5 +1,5 @@
 /**
- * `npm run golden -- DIR…`: checks the codecs against golden corpora, folders of `*.jsonl.gz`
+ * `npm run task -- golden DIR…`: checks the codecs against golden corpora, folders of `*.jsonl.gz`
  * (or `golden/*.jsonl.gz` in them). Without a folder the one in `test/fixtures/golden`.
  */
 

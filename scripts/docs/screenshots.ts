@@ -1,5 +1,5 @@
 /**
- * `npm run screenshots [-- --shop-only | --console-only]`: drives the page of the Stream Store and the console of its brokers
+ * `npm run task -- screenshots [--shop-only | --console-only]`: drives the page of the Stream Store and the console of its brokers
  * in a browser, and takes the pictures in `docs/images`.
  */
 import * as fs from "node:fs";

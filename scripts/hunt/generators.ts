@@ -5,7 +5,7 @@ export interface Generator {
   readonly about: string;
   /** Its share of the time of a search, in relation to the others. */
   readonly weight: number;
-  /** An npm script with its arguments, to which the search adds `--seed N`. It takes a minute or two. */
+  /** A command of `run.mjs` with its arguments, to which the search adds `--seed N`. It takes a minute or two. */
   readonly command: () => readonly string[];
   /** It runs real nodes with limits of time, so it begins only while nothing else keeps the machine busy. */
   readonly needsMachine?: true;

@@ -1,4 +1,4 @@
-/** `npm run hunt -- --minutes N`: searches for new faults with seeds that no run has had. */
+/** `npm run fuzz -- hunt --minutes N`: searches for new faults with seeds that no run has had. */
 import { execFileSync, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
@@ -35,7 +35,7 @@ const hasSessions = process.platform !== "win32";
 const USAGE = `Search the last commit for faults with new seeds, at low priority and in a checkout of its own
 
 Usage
-  npm run hunt -- [GENERATOR]… --minutes N
+  npm run fuzz -- hunt [GENERATOR]… --minutes N
 
 Generators (default: all), with their weights
 ${Array.from(generators, ([name, { weight, about }]) => `  ${name.padEnd(13)} ${weight}  ${about}`).join("\n")}
@@ -92,7 +92,8 @@ async function runBatch(commit: string, generator: string): Promise<Batch> {
   ended.removeEventListener("abort", end);
   stop.signal.throwIfAborted();
   const output = readFileSync(path, "utf8");
-  const command = `npm run ${script} -- ${args.join(" ")}`;
+  const start = script === "test" ? "npm test --" : `npm run fuzz -- ${script}`;
+  const command = `${start} ${args.join(" ")}`;
   const failures = failuresOf(command, output, child.exitCode === 0);
   if (failures.length === 0) rmSync(path);
   return {

@@ -1,5 +1,5 @@
 /**
- * `npm run mutate [-- PATH…]`: makes small changes to the source, one at a time, and counts how many `npm test` notices.
+ * `npm run task -- mutate [PATH…]`: makes small changes to the source, one at a time, and counts how many `npm test` notices.
  * Stryker makes the mutants. Its own runner is not used, because it cannot draw a sample, and because it would start a
  * process for each test file of each mutant.
  */
@@ -20,7 +20,7 @@ const SHOWN_CHARACTERS_MAX = 140;
 const USAGE = `Count how many small changes of the source the tests notice
 
 Usage
-  npm run mutate [-- [PATH]… [options]]
+  npm run task -- mutate [PATH]… [options]
 
 Arguments
   [PATH]…  folders or files in src (default: all that scripts/mutation/parts.ts does not exclude)

@@ -2,7 +2,7 @@ import { moduleOf } from "../checks/check-layers.ts";
 import { filesBelow } from "../lib.ts";
 import { isAtOrBelow } from "../test-runner/suites.ts";
 
-/** Every source file in `src/` counts for `npm run mutate`, unless it is listed here with a reason. */
+/** Every source file in `src/` counts for `npm run task -- mutate`, unless it is listed here with a reason. */
 export const EXCLUDED_PATHS: Readonly<Record<string, string>> = {
   "src/common/platform/simulated":
     "It is test code. The conformance suites compare it with the real platform.",

@@ -4,7 +4,7 @@ import { isAtOrBelow, suiteOf } from "../test-runner/suites.ts";
 /** Programs, or files by their absolute paths, each with the package that has it. */
 export type Packages = Readonly<Record<string, string>>;
 
-/** An npm script with its arguments. */
+/** A command of `run.mjs` with its arguments. */
 export type Command = readonly string[];
 
 export interface Part {

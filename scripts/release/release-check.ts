@@ -1,4 +1,4 @@
-/** `npm run release-check [-- PART…]`: the gate of a release. It runs everything that is too slow for `.ci/run`. */
+/** `npm run task -- release-check [PART…]`: the gate of a release. It runs everything that is too slow for `.ci/run`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
@@ -38,14 +38,14 @@ const FAILURE_LINES_SHOWN = 100;
 const USAGE = `Run the checks that a release needs besides .ci/run
 
 Usage
-  npm run release-check [-- [PART]… [options]]
+  npm run task -- release-check [PART]… [options]
 
 Without PARTs it runs the parts that have not passed since a file that they use has changed, and packs the packages.
 
 Parts
 ${[...parts].map(([name, { about }]) => `  ${name.padEnd(13)} ${about}`).join("\n")}
 
-The name of a part of the interop suite runs that part alone; "npm run interop -- --list" prints them.
+The name of a part of the interop suite runs that part alone; "npm run task -- interop --list" prints them.
 
 Options
       --status  run nothing, and print which parts have passed on this code

@@ -8,7 +8,7 @@ export interface FileOrder {
   readonly seed: number;
   /** Whether the first failure ends the file. */
   readonly endsAtFailure?: boolean | undefined;
-  /** In `npm run mutate`: the mutant to switch on, and the CPU time after which the process is killed. */
+  /** In `npm run task -- mutate`: the mutant to switch on, and the CPU time after which the process is killed. */
   readonly mutant?: { readonly id: string; readonly cpuMsMax: number } | undefined;
 }
 
@@ -28,7 +28,7 @@ export interface FileResult {
   readonly wallMs: number;
   /** The tests and suites that have passed, without those within them. */
   readonly outerNames?: readonly string[] | undefined;
-  /** The mutants whose code ran, in `npm run mutate`. */
+  /** The mutants whose code ran, in `npm run task -- mutate`. */
   readonly reached?: readonly string[] | undefined;
 }
 

@@ -85,7 +85,7 @@ const countFiles = (count: number): string => (count === 1 ? "1 file" : `${count
 
 function printLeftOut(leftOut: readonly string[]): void {
   for (const [suite, files] of Map.groupBy(leftOut, suiteOf)) {
-    const command = suite === "interop" ? "npm run interop" : `--suite ${suite}`;
+    const command = suite === "interop" ? "npm run task -- interop" : `--suite ${suite}`;
     console.log(`left out: ${countFiles(files.length)} of the suite ${suite} (use ${command})`);
     if (paths.length === 0 || files.length > LEFT_OUT_SHOWN) continue;
     for (const file of files) console.log(`  ${file}`);

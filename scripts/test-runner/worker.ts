@@ -42,7 +42,7 @@ process.on("message", (order: FileOrder) => {
 process.on("disconnect", () => process.exit(0));
 
 declare global {
-  /** Set by `npm run mutate`, as the next one is. */
+  /** Set by `npm run task -- mutate`, as the next one is. */
   var switchMutant: ((mutant: FileOrder["mutant"]) => void) | undefined;
   var takeReachedMutants: (() => string[]) | undefined;
 }

@@ -1,4 +1,4 @@
-/** What Apache Kafka has stored of the awkward topics, and what kcat has read from it. `npm run kafka-fixtures` makes it. */
+/** What Apache Kafka has stored of the awkward topics, and what kcat has read from it. `npm run task -- kafka-fixtures` makes it. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";

@@ -1,5 +1,5 @@
 /**
- * `npm run chaos`, whose options are in the README: real nodes, killed again and again at random moments while Kafka's
+ * `npm run fuzz -- chaos`, whose options are in the README: real nodes, killed again and again at random moments while Kafka's
  * Java client, librdkafka and Moldau's client write (idempotent, acks=all) and a consumer group reads. Prints a table as
  * it goes, and ends with the count of invariants that held.
  */

@@ -1,4 +1,4 @@
-/** The effects in which `kafka-*` could destroy more than Kafka's tools. `npm run interop -- tool-effects` compares all flags. */
+/** The effects in which `kafka-*` could destroy more than Kafka's tools. `npm run task -- interop tool-effects` compares all flags. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { StreamsMember } from "../client/streams-member.fixture.ts";

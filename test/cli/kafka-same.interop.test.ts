@@ -9,7 +9,7 @@ import { scratchFolder } from "./moldau.fixture.ts";
 import { Session } from "./session.fixture.ts";
 import { mainClassOf } from "../interop/kafka-tools.ts";
 
-// Compares kafka-* with Kafka's own tools, against the Apache Kafka of npm run interop -- cli.
+// Compares kafka-* with Kafka's own tools, against the Apache Kafka of npm run task -- interop cli.
 const options = { timeout: 300_000 };
 
 const scratch = scratchFolder();
@@ -18,7 +18,7 @@ let kafka: Kafka;
 let topic: string;
 
 before(async () => {
-  assert.ok(onKafka, "these tests run in npm run interop -- cli");
+  assert.ok(onKafka, "these tests run in npm run task -- interop cli");
   moldau = await Session.open();
   kafka = await moldau.target.connect();
   topic = uniqueName("same");

@@ -24,7 +24,7 @@ export function rackOf(id: number): string {
   return `rack-${id}`;
 }
 
-/** Reads the file that `npm run interop -- client-cluster` writes; undefined without it. */
+/** Reads the file that `npm run task -- interop client-cluster` writes; undefined without it. */
 export function readClusterTarget(): ClusterTarget | undefined {
   const path = process.env["MOLDAU_TEST_KAFKA_CLUSTER"];
   if (path === undefined || path === "") return undefined;

@@ -10,7 +10,7 @@ export interface RestartingBroker extends AsyncDisposable {
   kill(): Promise<void>;
 }
 
-/** Data folder for the Apache Kafka brokers of these tests (`npm run interop -- client-restart` sets it). */
+/** Data folder for the Apache Kafka brokers of these tests (`npm run task -- interop client-restart` sets it). */
 const kafkaFolder = process.env["MOLDAU_TEST_KAFKA_FOLDER"] ?? "";
 
 /** Starts a process of Apache Kafka if a folder is configured for it, and the test kit otherwise. */

@@ -78,7 +78,7 @@ export function tokenFor(
     : signedToken(tokenKey, { alg: "RS256", kid: "1" }, claims);
 }
 
-/** Reads the file that `npm run interop -- client-security` writes; undefined without it. */
+/** Reads the file that `npm run task -- interop client-security` writes; undefined without it. */
 export function readSecuredTarget(): SecuredTarget | undefined {
   const path = process.env["MOLDAU_TEST_SECURED_KAFKA"];
   if (path === undefined || path === "") return undefined;

@@ -55,7 +55,7 @@ export class Target implements AsyncDisposable {
   }
 }
 
-/** Address of an Apache Kafka broker that replaces Moldau (`npm run interop -- client` sets it). */
+/** Address of an Apache Kafka broker that replaces Moldau (`npm run task -- interop client` sets it). */
 export const kafkaBootstrap = process.env["MOLDAU_TEST_KAFKA"] ?? "";
 
 /** Whether the tests run against Apache Kafka. */

@@ -28,7 +28,7 @@ const IDS = [1, 2, 3];
 const LOG_DIRS = ["/data/logs-0", "/data/logs-1"];
 const CONTROLLER_PORT = 9093;
 
-/** As those of `npm run interop -- client-cluster`. */
+/** As those of `npm run task -- interop client-cluster`. */
 const SETTINGS = [
   "controller.quorum.voters=",
   `controller.quorum.bootstrap.servers=node-1:${CONTROLLER_PORT}`,

@@ -19,7 +19,7 @@ export async function confirmRecording(
     const lines = [
       ...linesOnlyIn(recorded, answered).map((line) => `recorded: ${line}`),
       ...linesOnlyIn(answered, recorded).map((line) => `answered: ${line}`),
-      `To see the whole difference, run npm run interop -- --record ${part}, then git diff.`,
+      `To see the whole difference, run npm run task -- interop --record ${part}, then git diff.`,
     ];
     throw new Error(lines.join("\n"));
   });

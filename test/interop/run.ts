@@ -27,7 +27,7 @@ interface Options {
 const USAGE = `Test Moldau with other clients and beside Apache Kafka
 
 Usage
-  npm run interop [-- [PART]… [options]]
+  npm run task -- interop [PART]… [options]
 
 Arguments
   [PART]…  parts to run (default: all)
@@ -43,8 +43,8 @@ Options
   -h, --help         print this text
 
 Examples
-  npm run interop -- java kcat
-  npm run interop -- --record differential`;
+  npm run task -- interop java kcat
+  npm run task -- interop --record differential`;
 
 function groupOf(part: Part | PartWithOwnBrokers): string {
   return [...groups].find(([, members]) => members.includes(part))?.[0] ?? "";

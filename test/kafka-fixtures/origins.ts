@@ -26,7 +26,7 @@ function recordedBy(interopPart: string, files: string): KafkaFixture {
   return { files, make: () => must(process.execPath, args, { timeoutMs: RECORDING_TIMEOUT_MS }) };
 }
 
-/** The files that come from Apache Kafka, by their name in `npm run kafka-fixtures`. */
+/** The files that come from Apache Kafka, by their name in `npm run task -- kafka-fixtures`. */
 export const kafkaFixtures: Readonly<Record<string, KafkaFixture>> = {
   golden: {
     files: "test/fixtures/golden/{headers,requests,responses,records,record-batches}.jsonl.gz",
@@ -71,7 +71,7 @@ export const otherOrigins: Readonly<Record<string, readonly string[]>> = {
   ],
   "the private fields that Moldau adds to messages": ["test/fixtures/private-fields.jsonl"],
   "keytool and OpenSSL, run by make.sh": ["test/fixtures/key-stores/*.{crt,key,pem,p12,jks,jceks}"],
-  "npm run scenarios -- --save-hints": ["test/scenarios/hints.json"],
+  "npm run fuzz -- scenarios --save-hints": ["test/scenarios/hints.json"],
   "written for this project": [
     "test/fixtures/config/server.properties",
     "test/recordings/differential/known-differences.yaml",

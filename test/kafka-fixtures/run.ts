@@ -1,4 +1,4 @@
-/** `npm run kafka-fixtures [-- NAME…]` makes the fixtures that come from Apache Kafka again. */
+/** `npm run task -- kafka-fixtures [NAME…]` makes the fixtures that come from Apache Kafka again. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +7,7 @@ import { KAFKA_VERSION } from "../interop/kafka-version.ts";
 import { kafkaFixtures } from "./origins.ts";
 
 const fixtures = Object.entries(kafkaFixtures);
-const usage = `Usage: npm run kafka-fixtures [-- NAME...]
+const usage = `Usage: npm run task -- kafka-fixtures [NAME...]
 
 Make the named fixtures, or all, again with Apache Kafka ${KAFKA_VERSION}. This needs a JDK and Maven.
 

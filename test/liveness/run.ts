@@ -1,4 +1,4 @@
-/** `npm run liveness -- --seed N [--seeds N]`: keeps one fault for ever, and checks that a service resumes. */
+/** `npm run fuzz -- liveness --seed N [--seeds N]`: keeps one fault for ever, and checks that a service resumes. */
 import { print, resultOfStory, runSeeds } from "../simulator/seed-runner.ts";
 import { ALL_FAULTS } from "./faults.ts";
 import { runKeptFault } from "./kept-fault.ts";

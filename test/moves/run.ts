@@ -1,4 +1,4 @@
-/** `npm run moves -- --seed N [--seeds N]`: runs generated sequences of the commands that move replicas. */
+/** `npm run fuzz -- moves --seed N [--seeds N]`: runs generated sequences of the commands that move replicas. */
 import { print, resultOfStory, runSeeds } from "../simulator/seed-runner.ts";
 import { ALL_JOBS, runSequence } from "./sequence.ts";
 

@@ -1,5 +1,5 @@
 /**
- * `npm run scenarios`: applies each known bug to a copy of the source and runs the simulator there until a seed fails.
+ * `npm run fuzz -- scenarios`: applies each known bug to a copy of the source and runs the simulator there until a seed fails.
  * Exits with 1 when a bug is not found.
  */
 import { execFile } from "node:child_process";
@@ -34,7 +34,7 @@ const NAME_WIDTH = 34;
 const USAGE = `Put known bugs into a copy of the source; the simulator must find each
 
 Usage
-  npm run scenarios [-- [NAME]… [options]]
+  npm run fuzz -- scenarios [NAME]… [options]
 
 Options
       --seeds-max N  give up after so many seeds (default: ${SEEDS_MAX})

@@ -1,5 +1,5 @@
 /**
- * `npm run sim -- --seed N [--seeds N] [--steps N]`: runs seeds through the simulator. For a seed that
+ * `npm run fuzz -- sim --seed N [--seeds N] [--steps N]`: runs seeds through the simulator. For a seed that
  * fails it prints the broken invariant, the settings, the faults and the last events.
  */
 import { firstSeedWith } from "./knobs/damage-plan.ts";

@@ -35,7 +35,7 @@ export interface SeedResult {
 }
 
 interface SeededChecker<Declared extends Options> {
-  /** The name after `npm run`. */
+  /** The name after `npm run fuzz --`. */
   readonly script: string;
   readonly about: string;
   readonly options: Declared;
@@ -76,7 +76,7 @@ export async function runSeeds<const Declared extends Options>(
     const flags = result.flags ?? flagsOf(checker.options, given);
     print(`seed ${seed} fails ${result.failure}`);
     for (const line of result.details) print(line.replaceAll(/^/gm, "  "));
-    print(`  repeat it: npm run ${[checker.script, "--", "--seed", seed, ...flags].join(" ")}`);
+    print(`  repeat it: npm run fuzz -- ${[checker.script, "--seed", seed, ...flags].join(" ")}`);
   }
   const simulated = virtualMs === 0 ? "" : `, ${Math.round(virtualMs / 1000)} s simulated`;
   print(`up to seed ${seed} in ${process.uptime().toFixed(1)} s${simulated}`);
@@ -174,7 +174,7 @@ function usageOf(script: string, about: string, options: readonly [string, SeedO
   return `${about}
 
 Usage
-  npm run ${script} -- [options]
+  npm run fuzz -- ${script} [options]
 
 Options
       ${lines.join("\n      ")}

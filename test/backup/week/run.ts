@@ -1,4 +1,4 @@
-/** `npm run week -- --seed N [--seeds N]`: runs generated weeks of an operator. */
+/** `npm run fuzz -- week --seed N [--seeds N]`: runs generated weeks of an operator. */
 import { print, resultOfStory, runSeeds } from "../../simulator/seed-runner.ts";
 import { INCIDENT_COUNT, INCIDENTS, runWeek } from "./week.ts";
 

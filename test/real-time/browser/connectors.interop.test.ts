@@ -1,4 +1,4 @@
-/** The connectors of Kafka Connect, with Apache Kafka's own worker: `npm run interop -- connect` runs these tests. */
+/** The connectors of Kafka Connect, with Apache Kafka's own worker: `npm run task -- interop connect` runs these tests. */
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
@@ -24,7 +24,7 @@ const { MOLDAU_TEST_CONNECT: workerUrl, MOLDAU_TEST_CONNECT_BOOTSTRAP: bootstrap
   process.env;
 assert.ok(
   workerUrl !== undefined,
-  "there is no worker of Kafka Connect; run npm run interop -- connect",
+  "there is no worker of Kafka Connect; run npm run task -- interop connect",
 );
 const connectCluster = new ConnectClient(workerUrl, nodeHttp, nodeClock);
 const scratch = scratchFolder();

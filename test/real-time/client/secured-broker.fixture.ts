@@ -41,7 +41,7 @@ export interface SecuredBroker extends SecuredTarget {
   close(): Promise<void>;
 }
 
-/** Uses the broker of `npm run interop -- client-security` if there is one, or starts Moldau in this process. */
+/** Uses the broker of `npm run task -- interop client-security` if there is one, or starts Moldau in this process. */
 export async function startSecuredBroker(): Promise<SecuredBroker> {
   const given = readSecuredTarget();
   if (given === undefined) return await startMoldau();

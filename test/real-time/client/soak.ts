@@ -1,5 +1,5 @@
 /**
- * `npm run soak [-- --minutes N] [--bootstrap HOST:PORT]`: produces and consumes at full speed, and checks that the
+ * `npm run fuzz -- soak [--minutes N] [--bootstrap HOST:PORT]`: produces and consumes at full speed, and checks that the
  * client's memory does not grow. Without an address it starts a Moldau node in another process.
  */
 import { mkdtempSync, rmSync } from "node:fs";

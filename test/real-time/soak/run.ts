@@ -1,4 +1,4 @@
-/** `npm run soak-cluster [-- --minutes N]`, which `test/ageing/README.md` describes. Like the benchmarks, it needs Linux. */
+/** `npm run fuzz -- soak-cluster [--minutes N]`, which `test/ageing/README.md` describes. Like the benchmarks, it needs Linux. */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

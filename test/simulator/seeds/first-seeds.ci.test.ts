@@ -1,4 +1,4 @@
-/** A few seeds of each kind of run. `npm run hunt` draws new ones. */
+/** A few seeds of each kind of run. `npm run fuzz -- hunt` draws new ones. */
 import { testSeeds } from "./seed-tests.fixture.ts";
 
 testSeeds({ nodes: 1, first: 1, last: 5 });

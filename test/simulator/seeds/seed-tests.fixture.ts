@@ -16,7 +16,7 @@ async function assertInvariants(
   const steps = nodes > 1 || tiering ? clusterSteps : STEPS;
   const { violation, step, recent } = await runSeed(seed, { nodes, steps, streams, tiering });
   const broken = violation === undefined ? "" : `${violation.checker}: ${violation.message}`;
-  const command = `npm run sim -- --seed ${seed} --nodes ${nodes} --steps ${steps}${streams ? " --streams" : ""}${tiering ? " --tiering" : ""}`;
+  const command = `npm run fuzz -- sim --seed ${seed} --nodes ${nodes} --steps ${steps}${streams ? " --streams" : ""}${tiering ? " --tiering" : ""}`;
   assert.equal(
     broken,
     "",

@@ -1,4 +1,4 @@
-/** `npm run streams-sql`: compares the generated programs of a range of seeds with SQL. */
+/** `npm run fuzz -- streams-sql`: compares the generated programs of a range of seeds with SQL. */
 import { runSeeds } from "../../simulator/seed-runner.ts";
 import { generateRun, KINDS } from "./kinds.ts";
 
