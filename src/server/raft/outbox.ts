@@ -172,12 +172,7 @@ export class Outbox {
   }
 
   #destination(id: number): Destination {
-    let destination = this.#destinations.get(id);
-    if (destination === undefined) {
-      destination = { inFlight: false, sentMs: -Infinity, notBeforeMs: 0 };
-      this.#destinations.set(id, destination);
-    }
-    return destination;
+    return this.#destinations.getOrInsert(id, { inFlight: false, sentMs: -Infinity, notBeforeMs: 0 });
   }
 }
 

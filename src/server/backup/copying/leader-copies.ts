@@ -64,9 +64,7 @@ export class LeaderCopies {
 
   of(partition: PartitionId): PartitionCopies {
     const key = partitionIdKey(partition);
-    const known = this.#partitions.get(key) ?? { copies: new LogCopies() };
-    this.#partitions.set(key, known);
-    return known;
+    return this.#partitions.getOrInsertComputed(key, () => ({ copies: new LogCopies() }));
   }
 
   /** Reads the parts of the previous point that are new to this broker. */

@@ -65,11 +65,8 @@ function handle(
   const add = (partition: Partition, log: Log, offsetLag: number, isFutureKey: boolean): void => {
     const { topic, partition: partitionIndex } = partition;
     if (wanted !== undefined && wanted.get(topic)?.has(partitionIndex) !== true) return;
-    const directory = log.directory.path;
-    let topics = byDirectory.get(directory);
-    if (topics === undefined) byDirectory.set(directory, (topics = new Map()));
-    let replicas = topics.get(topic);
-    if (replicas === undefined) topics.set(topic, (replicas = []));
+    const topics = byDirectory.getOrInsert(log.directory.path, new Map());
+    const replicas = topics.getOrInsert(topic, []);
     const lag = Math.max(0, offsetLag);
     replicas.push({ partitionIndex, partitionSize: log.sizeBytes, offsetLag: lag, isFutureKey });
   };
@@ -126,9 +123,8 @@ function wantedPartitions(request: DescribeLogDirsRequest): Map<string, Set<numb
   if (request.topics === null) return undefined;
   const wanted = new Map<string, Set<number>>();
   for (const { topic, partitions } of request.topics) {
-    const known = wanted.get(topic) ?? new Set<number>();
+    const known = wanted.getOrInsert(topic, new Set());
     for (const partition of partitions) known.add(partition);
-    wanted.set(topic, known);
   }
   return wanted;
 }

@@ -381,11 +381,7 @@ class Answers {
   }
 
   put({ topicId, partition }: SessionPartition, answer: Partial<PartitionAnswer>): void {
-    let partitions = this.#topics.get(topicId);
-    if (partitions === undefined) {
-      partitions = new Map();
-      this.#topics.set(topicId, partitions);
-    }
+    const partitions = this.#topics.getOrInsertComputed(topicId, () => new Map());
     const known = partitions.get(partition) ?? {
       partitionIndex: partition,
       errorCode: ErrorCode.NONE,

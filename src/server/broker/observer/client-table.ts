@@ -39,9 +39,7 @@ export class ClientTable<K, T extends ClientRow> {
 
   /** Adds the item of a client that has none under this key. */
   add(key: K, item: T): void {
-    const list = this.#lists.get(key);
-    if (list === undefined) this.#lists.set(key, [item]);
-    else list.push(item);
+    this.#lists.getOrInsert(key, []).push(item);
     this.#size++;
   }
 

@@ -18,9 +18,7 @@ export class PendingCommits {
     // The marker never arrives here if the coordinator moves, so the oldest entry must give way.
     const [oldest] = this.#reports.keys();
     if (this.#count >= PENDING_MAX && oldest !== undefined) this.#end(oldest, true);
-    const reports = this.#reports.get(keyOf(transaction)) ?? [];
-    reports.push(report);
-    this.#reports.set(keyOf(transaction), reports);
+    this.#reports.getOrInsert(keyOf(transaction), []).push(report);
     this.#count++;
   }
 

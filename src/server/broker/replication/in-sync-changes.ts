@@ -161,9 +161,7 @@ export class InSyncChanges {
     const { nodeId, brokerEpochOf } = this.#options;
     const topics = new Map<Uuid, AlterPartitionRequest["topics"][number]["partitions"][number][]>();
     for (const [{ topicId, partition }, { isr, leaderEpoch, partitionEpoch }] of changes) {
-      const partitions = topics.get(topicId) ?? [];
-      topics.set(topicId, partitions);
-      partitions.push({
+      topics.getOrInsert(topicId, []).push({
         partitionIndex: partition,
         leaderEpoch,
         partitionEpoch,

@@ -48,10 +48,7 @@ export function decideCreatePartitions(
   quota?: MutationQuota,
 ): Decision<CreatePartitionsResponse> {
   const excess = tooManyPartitions(state, request);
-  const byName = new Map<string, PartitionsOfTopic[]>();
-  for (const topic of request.topics) {
-    byName.getOrInsert(topic.name, []).push(topic);
-  }
+  const byName = Map.groupBy(request.topics, ({ name }) => name);
   const records: ClusterRecord[] = [];
   const results: CreatePartitionsResponse["results"][number][] = [];
   for (const [name, [topic, again]] of byName) {

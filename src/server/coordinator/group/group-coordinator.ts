@@ -698,9 +698,7 @@ export class GroupCoordinator {
       results.set(groupId, { groupId, errorCode, errorMessage: null });
       const partition = this.partitionFor(groupId);
       if (partition === undefined) continue;
-      const groupIds = byPartition.get(partition);
-      if (groupIds === undefined) byPartition.set(partition, [groupId]);
-      else groupIds.push(groupId);
+      byPartition.getOrInsert(partition, []).push(groupId);
     }
     let waiting = byPartition.size;
     const done = (deleted: readonly DeletedGroup[]): void => {

@@ -15,9 +15,7 @@ export function decideTopicsDeleted(
   if (topics.size === 0) return NO_DECISION;
   const idsByName = new Map<string, Set<string>>();
   for (const { name, id } of topics.values()) {
-    const ids = idsByName.get(name);
-    if (ids === undefined) idsByName.set(name, new Set([id, NO_TOPIC_ID]));
-    else ids.add(id);
+    idsByName.getOrInsert(name, new Set([NO_TOPIC_ID])).add(id);
   }
   const { offsets } = machine;
   const records: GroupRecord[] = [];

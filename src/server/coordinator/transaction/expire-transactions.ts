@@ -21,8 +21,7 @@ export class TransactionTimeouts {
     return Array.from(machine.all()).filter((transaction) => {
       const { state, startMs, timeoutMs } = transaction;
       if (state !== "Ongoing") return false;
-      const seenMs = this.#seenMs.get(transaction) ?? monotonicMs;
-      this.#seenMs.set(transaction, seenMs);
+      const seenMs = this.#seenMs.getOrInsert(transaction, monotonicMs);
       // After the wall clock was set back, the start may be in the future for hours.
       return startMs + timeoutMs < nowMs || seenMs + timeoutMs < monotonicMs;
     });

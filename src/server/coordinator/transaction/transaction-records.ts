@@ -103,9 +103,7 @@ export function byTopic(
 ): { topic: string; partitionIds: number[] }[] {
   const topics = new Map<string, number[]>();
   for (const { topic, partition } of partitions) {
-    const known = topics.get(topic);
-    if (known === undefined) topics.set(topic, [partition]);
-    else known.push(partition);
+    topics.getOrInsert(topic, []).push(partition);
   }
   return Array.from(topics, ([topic, partitionIds]) => ({ topic, partitionIds }));
 }

@@ -26,9 +26,7 @@ export function assignShared(
     for (let i = 0; i < count; i++) {
       const member = subscribers[(i + shift) % subscribers.length]!;
       const partition = partitions[i % partitions.length]!;
-      const known = ofMember.get(member);
-      if (known === undefined) ofMember.set(member, [partition]);
-      else known.push(partition);
+      ofMember.getOrInsert(member, []).push(partition);
     }
     // Members that got one partition more of this topic are not first with the next.
     shift += count % subscribers.length;

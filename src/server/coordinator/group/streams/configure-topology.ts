@@ -113,9 +113,7 @@ function repartitionCounts(
   const writers = new Map<string, Subtopology[]>();
   for (const part of subtopologies) {
     for (const sink of part.repartitionSinkTopics) {
-      const known = writers.get(sink);
-      if (known === undefined) writers.set(sink, [part]);
-      else known.push(part);
+      writers.getOrInsert(sink, []).push(part);
     }
   }
   let open: string[] = [];

@@ -276,9 +276,7 @@ class StickyAssignment {
   }
 
   #addCopy(task: number, copy: Copy): void {
-    const copies = this.#copies.get(task);
-    if (copies === undefined) this.#copies.set(task, [copy]);
-    else copies.push(copy);
+    this.#copies.getOrInsert(task, []).push(copy);
   }
 
   /** The members with a copy of the state, the best first. */

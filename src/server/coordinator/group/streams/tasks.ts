@@ -60,9 +60,7 @@ export function groupTasks(
 ): { subtopologyId: string; partitions: number[] }[] {
   const bySubtopology = new Map<string, number[]>();
   for (const { subtopologyId, partition } of tasks) {
-    const partitions = bySubtopology.get(subtopologyId);
-    if (partitions === undefined) bySubtopology.set(subtopologyId, [partition]);
-    else partitions.push(partition);
+    bySubtopology.getOrInsert(subtopologyId, []).push(partition);
   }
   return [...bySubtopology].map(([subtopologyId, partitions]) => ({
     subtopologyId,

@@ -108,9 +108,7 @@ export function withAdded(
     const next = free.next();
     if (next.done === true) break;
     const { topicId, partition } = next.value;
-    const partitions = added.get(topicId);
-    if (partitions === undefined) added.set(topicId, [partition]);
-    else partitions.push(partition);
+    added.getOrInsert(topicId, []).push(partition);
   }
   const joined = kept.map(({ topicId, partitions }) => {
     const more = added.get(topicId);
