@@ -72,7 +72,6 @@ export interface LogManagerOptions {
   readonly bounds?: {
     readonly openFiles?: number;
     readonly tailCacheBytes?: number;
-    readonly pooledReadBytes?: number;
     readonly unflushedBytes?: number;
   };
   /** Overwrites released memory, so that tests notice who still reads it. */
@@ -173,7 +172,7 @@ export class LogManager {
   #makeEnvironment(disk: Disk, openFiles: OpenFiles, renames: BackgroundRenames): LogEnvironment {
     const { platform, logger, settings, bounds = {} } = this.#options;
     const poison = this.#options.poisonReleasedMemory ?? false;
-    const readBuffers = new ReadBuffers({ maxBytes: bounds.pooledReadBytes, poison });
+    const readBuffers = new ReadBuffers({ poison });
     return {
       disk,
       renames,

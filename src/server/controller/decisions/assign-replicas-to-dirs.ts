@@ -44,10 +44,7 @@ export function decideAssignReplicasToDirs(
   request: AssignReplicasToDirsRequest,
 ): Decision<AssignReplicasToDirsResponse> {
   const broker = state.image.brokers.get(request.brokerId);
-  if (broker === undefined) {
-    return { records: [], reply: response(ErrorCode.STALE_BROKER_EPOCH, []) };
-  }
-  if (broker.epoch !== request.brokerEpoch) {
+  if (broker?.epoch !== request.brokerEpoch) {
     return { records: [], reply: response(ErrorCode.STALE_BROKER_EPOCH, []) };
   }
   if (!supports(metadataVersionOf(state.image), "directoryAssignment")) {

@@ -504,15 +504,11 @@ export class GroupCoordinator {
   consumerGroupDescribe(request: ConsumerGroupDescribeRequest): ConsumerGroupDescribeResponseInput {
     return {
       groups: request.groupIds.map((groupId) => {
-        const partition = this.partitionFor(groupId);
         if (!this.#servesConsumerGroups) {
           return undescribedEpochGroup(groupId, ErrorCode.UNSUPPORTED_VERSION);
         }
         if (groupId === "") return undescribedEpochGroup(groupId, ErrorCode.INVALID_GROUP_ID);
-        if (partition === undefined) {
-          return undescribedEpochGroup(groupId, ErrorCode.COORDINATOR_NOT_AVAILABLE);
-        }
-        const machine = this.#runtime.read(partition);
+        const machine = this.#machineOf(groupId);
         return machine instanceof GroupMachine
           ? describeConsumerGroup(machine, groupId)
           : undescribedEpochGroup(groupId, machine);
@@ -660,9 +656,7 @@ export class GroupCoordinator {
 
   /** The members that the rebalance of a classic group waits for, by id. */
   waitedFor(groupId: string): readonly string[] {
-    const partition = this.partitionFor(groupId);
-    if (partition === undefined) return [];
-    const machine = this.#runtime.read(partition);
+    const machine = this.#machineOf(groupId);
     const group = machine instanceof GroupMachine ? machine.classicGroup(groupId) : undefined;
     return group === undefined ? [] : membersWaitedFor(group);
   }
@@ -737,11 +731,7 @@ export class GroupCoordinator {
   }
 
   #describe(groupId: string, apiVersion: number): DescribedGroup {
-    const partition = this.partitionFor(groupId);
-    if (partition === undefined) {
-      return undescribedGroup(groupId, ErrorCode.COORDINATOR_NOT_AVAILABLE);
-    }
-    const machine = this.#runtime.read(partition);
+    const machine = this.#machineOf(groupId);
     return machine instanceof GroupMachine
       ? describeGroup(machine, groupId, apiVersion)
       : undescribedGroup(groupId, machine);

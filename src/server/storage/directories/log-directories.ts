@@ -21,8 +21,6 @@ import { METADATA_FOLDER } from "../file-names.ts";
 /** How empty directories are formatted. */
 export interface FormatOptions {
   readonly clusterId: string;
-  /** Directory ids by path (`--initial-controllers`). Other directories get random ones. */
-  readonly directoryIds?: ReadonlyMap<string, Uuid>;
   /** Called before the first `meta.properties` is written, with the directory of the metadata log. */
   readonly prepare?: (metadataDirectory: LogDirectory) => void;
 }
@@ -175,9 +173,8 @@ function formatAll(
 ): string {
   const { format, platform, metadataLogDir } = options;
   if (format === undefined) throw unformatted(metadataLogDir);
-  for (const [path, directory] of directories) {
-    if (directory.isOffline) continue;
-    directory.id = format.directoryIds?.get(path) ?? randomUuid(platform.random);
+  for (const directory of directories.values()) {
+    if (!directory.isOffline) directory.id = randomUuid(platform.random);
   }
   const metadata = directories.get(metadataLogDir);
   if (metadata !== undefined) format.prepare?.(metadata);

@@ -12,7 +12,6 @@ import {
   type RowEnd,
 } from "../../../common/records/record-batch.ts";
 import { LegacyBatchView } from "../../../common/records/legacy.ts";
-import { DamagedFileError } from "../storage-error.ts";
 import { readNow, type FileReads, type ReadableFile } from "../reading/file-reads.ts";
 import { verifyJointlyIn } from "../reading/joint-checksum.ts";
 
@@ -142,16 +141,6 @@ export class BatchScan {
     for (const hole of holes)
       if (hole.position <= position && position < hole.endPosition) position = hole.endPosition;
     return Math.min(position, this.#end);
-  }
-
-  /** Reads all of the current batch into {@link bytes}. Its position there may change. */
-  *readWhole(): FileReads<void> {
-    if (!this.#has(this.position, this.sizeBytes)) yield* this.#load(this.position, this.sizeBytes);
-    if (this.#fill(this.sizeBytes)) return;
-    throw new DamagedFileError(
-      this.#source.path,
-      `the file ends before the batch at ${this.position} does`,
-    );
   }
 
   get lastOffset(): number {

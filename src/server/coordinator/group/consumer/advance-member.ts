@@ -102,11 +102,8 @@ function isSameClassic(
 
 /** Whether the assignment stays valid. */
 function isSameSubscription(a: ConsumerMember, b: ConsumerMember): boolean {
-  const names = b.subscribedTopicNames;
   return (
-    (a.subscribedTopicNames === names ||
-      (a.subscribedTopicNames.length === names.length &&
-        a.subscribedTopicNames.every((name, i) => name === names[i]))) &&
+    isSameList(a.subscribedTopicNames, b.subscribedTopicNames) &&
     (a.subscribedTopicRegex ?? "") === (b.subscribedTopicRegex ?? "") &&
     a.serverAssignor === b.serverAssignor
   );
