@@ -27,7 +27,7 @@ Usage
   npm run check [-- options]
   npm run lint [-- PATH…]
 
-With PATHs, lint checks only these files and folders, and leaves out the search for unused dependencies.
+With PATHs, lint checks only these files and folders, and leaves out the search for unused files, exports and dependencies.
 
 Options
   --no-tests    leave out npm test
@@ -66,9 +66,9 @@ const ownStep = (name: string, findProblems: () => string[]): Step => ({
   run: () => Promise.resolve(findProblems().join("\n")),
 });
 
-const dependencySteps = [
-  programStep("dependencies", binary("knip"), []),
-  programStep("dependencies of the package", binary("knip"), ["--production"]),
+const unusedCodeSteps = [
+  programStep("unused code", binary("knip"), []),
+  programStep("code that only tests use", binary("knip"), ["--production"]),
 ];
 
 const groups = {
@@ -100,7 +100,7 @@ const groups = {
       ),
     ),
     programStep("format", binary("oxfmt"), ["--check", ...linted]),
-    ...(paths.length > 0 ? [] : dependencySteps),
+    ...(paths.length > 0 ? [] : unusedCodeSteps),
   ],
   tests: [programStep("tests", process.execPath, ["scripts/run.mjs", "test"])],
 };

@@ -319,12 +319,12 @@ let apply: (broker: TestBroker, declared: TestDeclaration) => Promise<void>;
 
 let partsOf: (broker: TestBroker) => Parts;
 
-/** The buckets of a broker, with their faults. `moldau/testing` does not export this. */
+/** The buckets of a broker, with their faults. @internal */
 export function objectStoreOf(broker: TestBroker): SimObjectStore {
   return partsOf(broker).objectStore;
 }
 
-/** The node of a broker while it runs, to host a console beside it. `moldau/testing` does not export this. */
+/** The node of a broker while it runs, to host a console beside it. @internal */
 export function runningNodeOf(broker: TestBroker, nodeId = 1): RunningNode | undefined {
   return partsOf(broker).brokers.find(({ id }) => id === nodeId)?.node;
 }

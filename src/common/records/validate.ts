@@ -77,6 +77,8 @@ let stepMemory: Buffer | undefined;
  * As in Kafka, `sizeBytes` does not include an incomplete batch after the first. Stricter than Kafka in one
  * point: offset deltas must be 0, 1, 2 …; Kafka does not check them and would return wrong offsets to
  * consumers.
+ *
+ * @internal
  */
 export function validateBatch(
   bytes: Buffer,

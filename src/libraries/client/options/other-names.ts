@@ -149,7 +149,7 @@ export function meaningOf(name: string, known: readonly string[]): Meaning | und
   return undefined;
 }
 
-/** All options that names of other clients refer to. */
+/** All options that names of other clients refer to. @internal */
 export function meantOptions(): ReadonlySet<string> {
   const all = Object.values(meanings).flat();
   return new Set(all.flatMap((one) => (typeof one === "string" ? one : (one.option ?? []))));

@@ -291,6 +291,7 @@ export const knownPointSchema = message("KnownPoint", traits(16), {
   damage: string("0+", { tag: 0, taggedVersions: "0+" }),
 });
 
+/** For the page on formats. @internal */
 export const backupSchemas = [
   claimSchema,
   heartbeatSchema,

@@ -263,7 +263,7 @@ export function loadCommands(noun: CatalogEntry): Promise<CommandSpec[]> {
   return Promise.all(Array.from(noun.verbs.keys(), (verb) => loadCommand(noun, verb)));
 }
 
-/** Loads every command. */
+/** Loads every command. @internal */
 export async function allCommands(): Promise<readonly CommandSpec[]> {
   return (await Promise.all(catalog.map(loadCommands))).flat();
 }

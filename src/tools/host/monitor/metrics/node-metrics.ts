@@ -19,7 +19,7 @@ import { addTraffic, trafficFamilies } from "./traffic-metrics.ts";
 import { watchNode, type WatchedNode } from "./watched-node.ts";
 import { addStalls, stallFamilies } from "./stall-metrics.ts";
 
-/** The metrics that only the monitoring port has. A test compares them with `docs/reference/metrics.md`. */
+/** The metrics that only the monitoring port has. A test compares them with `docs/reference/metrics.md`. @internal */
 export const nodeFamilies: readonly MetricFamily[] = [
   statusFamilies,
   quorumFamilies,
