@@ -150,9 +150,7 @@ function editAsInManual(project: string, { override }: PackageManager, way: Way)
   // The manual shows the overrides once, and says which path the alias replaces.
   const block = (name: string): string => {
     const vendored = markedBlock(`vendored ${name}`);
-    return way === "alias"
-      ? vendored.replace(/file:.*tgz/, markedBlock("alias").trim())
-      : vendored;
+    return way === "alias" ? vendored.replace(/file:.*tgz/, markedBlock("alias").trim()) : vendored;
   };
   const fields = (name: string) => JSON.parse(`{${block(name)}}`) as Record<string, object>;
   const dependencies = {

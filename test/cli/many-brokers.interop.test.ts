@@ -6,7 +6,8 @@ import { javaTool } from "../interop/java.ts";
 import { Session } from "./session.fixture.ts";
 
 test("kafka-metadata-quorum describes a dynamic quorum like Kafka's tool", async () => {
-  const [first] = readClusterTarget()?.nodes ?? assert.fail("it runs in npm run task -- interop cli");
+  const [first] =
+    readClusterTarget()?.nodes ?? assert.fail("it runs in npm run task -- interop cli");
   await using moldau = new Session(realTarget(first!.bootstrap));
   const server = ["--bootstrap-server", moldau.target.bootstrap];
   const status = ["describe", "--status"];

@@ -172,7 +172,11 @@ export class Outbox {
   }
 
   #destination(id: number): Destination {
-    return this.#destinations.getOrInsert(id, { inFlight: false, sentMs: -Infinity, notBeforeMs: 0 });
+    return this.#destinations.getOrInsert(id, {
+      inFlight: false,
+      sentMs: -Infinity,
+      notBeforeMs: 0,
+    });
   }
 }
 

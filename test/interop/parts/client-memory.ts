@@ -12,7 +12,8 @@ export const clientMemoryPart: PartWithOwnBrokers = {
   name,
   ownBrokers: true,
   runsAlone: true,
-  about: "a minute of npm run fuzz -- soak: Moldau's client at full speed, whose memory has to stay flat",
+  about:
+    "a minute of npm run fuzz -- soak: Moldau's client at full speed, whose memory has to stay flat",
   async run({ product, report, scratch, start }) {
     const broker = await start(product, {
       dataDir: join(scratch, "data"),

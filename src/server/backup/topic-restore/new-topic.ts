@@ -49,13 +49,7 @@ interface PlannedRestore {
 
 type NewTopic = Pick<
   TopicRestorePlan,
-  | "replicas"
-  | "settings"
-  | "suspended"
-  | "differences"
-  | "replacedId"
-  | "undoPoint"
-  | "schemas"
+  "replicas" | "settings" | "suspended" | "differences" | "replacedId" | "undoPoint" | "schemas"
 >;
 
 /** Describes the topic that a restore creates, and how it differs from its source apart from the records. */
