@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { ConsumeOptions } from "../../src/libraries/client/consumer/consumer-options.ts";
-import type { ConsumerRecord } from "../../src/libraries/client/reading/consumer-record.ts";
 import type { Consumer } from "../../src/libraries/client/consumer/consumer.ts";
 import type { Kafka } from "../../src/libraries/client/kafka.ts";
 import type { Clock } from "../../src/common/platform/clock.ts";
@@ -98,5 +97,3 @@ export async function take(consumer: Consumer<string>, count: number): Promise<s
 export function values(from: number, to: number): string[] {
   return Array.from({ length: to - from }, (_, i) => `v${from + i}`);
 }
-
-export type { ConsumerRecord };

@@ -2,7 +2,7 @@
  * Declares settings as values. Their TypeScript types, validation, DescribeConfigs and `docs/reference/settings.md`
  * follow from the declarations.
  */
-import { type Bounds, type Parsed, type ValueType } from "./value-type.ts";
+import type { ValueType } from "./value-type.ts";
 
 /** How a setting can be changed (KIP-226). */
 export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
@@ -82,4 +82,4 @@ export function byName(list: readonly Setting[]): ReadonlyMap<string, Setting> {
   return new Map(list.map((declared) => [declared.name, declared]));
 }
 
-export type { Bounds, Parsed, ValueType };
+export type { ValueType };

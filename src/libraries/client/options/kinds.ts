@@ -233,7 +233,7 @@ function typeName(value: unknown): string {
   return typeof value === "object" ? "an object" : `a ${typeof value}`;
 }
 
-/** A default as text for the reference page. */
+/** A default as text for the reference page. @internal */
 export function defaultText({ fallback, words }: AnyKind): string {
   if (typeof fallback === "string") return `\`${fallback}\``;
   if (typeof fallback !== "number") return String(fallback);
