@@ -8,7 +8,8 @@ import { join } from "node:path";
 import { arrangeDeclarations, bundleLibrary } from "./bundle-library.ts";
 import { bundleCommandLine } from "./bundle.ts";
 import { buildConsolePage } from "./console-page.ts";
-import { binary, printResult, root, run, runSteps } from "../lib.ts";
+import { noticesFor } from "./small-packages/notices.ts";
+import { binary, pathInClone, printResult, root, run, runSteps } from "../lib.ts";
 
 const dist = join(root, "dist");
 const cli = join(dist, "cli");
@@ -29,7 +30,8 @@ async function library(): Promise<string> {
 }
 
 async function commandLine(): Promise<string> {
-  await bundleCommandLine({ folder: cli, isMinified: true });
+  const sources = await bundleCommandLine({ folder: cli, isMinified: true });
+  fs.writeFileSync(join(cli, "THIRD-PARTY-NOTICES"), noticesFor(sources.map(pathInClone)));
   fs.chmodSync(join(cli, "bin.js"), 0o755);
   return "";
 }

@@ -5,7 +5,7 @@
 import * as fs from "node:fs";
 import { dirname, isAbsolute, join, posix } from "node:path";
 import { rolldown, type Plugin } from "rolldown";
-import { asciiOnly, isDependency, TARGET } from "./bundle.ts";
+import { asciiOnly, isExternal, RESOLVE, TARGET } from "./bundle.ts";
 import { testKitScripts } from "./cached-scripts.ts";
 import { loadedWith, reachableFrom, readGraphInto, type Graph } from "./import-graph.ts";
 import { noticesFor } from "./small-packages/notices.ts";
@@ -100,7 +100,8 @@ export async function bundleLibrary(): Promise<void> {
     input,
     platform: "node",
     preserveEntrySignatures: "allow-extension",
-    external: (id) => isDependency(id) && !WITHOUT_COMMON_JS.test(id),
+    external: (id) => isExternal(id) && !WITHOUT_COMMON_JS.test(id),
+    resolve: RESOLVE,
     transform: { target: TARGET },
     checks: { ineffectiveDynamicImport: false },
     plugins: [

@@ -7,6 +7,7 @@ import { rolldown, type InputOptions, type Plugin } from "rolldown";
 import { commandLineScripts } from "./cached-scripts.ts";
 import { loadedWith, readGraphInto, type Graph } from "./import-graph.ts";
 import { root } from "../lib.ts";
+import { BUNDLED_LIBRARIES } from "../setup/packages.mjs";
 
 const cli = join(root, "src", "tools", "cli");
 const entry = join(cli, "bin.ts");
@@ -40,10 +41,14 @@ const scriptLoader = join(cli, "script-loader.ts");
 /** The oldest Node that runs the package. */
 export const TARGET = "node26";
 
-/** Whether an import names a package, and not a file. */
-export function isDependency(id: string): boolean {
-  return !id.startsWith(".") && !isAbsolute(id);
+/** Whether an import names a package that stays outside of the bundle, as npm installs it. */
+export function isExternal(id: string): boolean {
+  const isBundled = BUNDLED_LIBRARIES.some((name) => `${id}/`.startsWith(`${name}/`));
+  return !id.startsWith(".") && !isAbsolute(id) && !isBundled;
 }
+
+/** Prefers the ES modules of a library, from which the bundler can remove unused code. */
+export const RESOLVE = { mainFields: ["module", "main"] };
 
 export interface BundleOptions {
   readonly folder: string;
@@ -94,8 +99,8 @@ export async function bundleCommandLine({ folder, isMinified }: BundleOptions): 
   let files: ReturnType<typeof filesOfStart> | undefined;
   const common = {
     platform: "node",
-    // Dependencies stay as npm installs them; only our own modules are bundled.
-    external: isDependency,
+    external: isExternal,
+    resolve: RESOLVE,
     transform: { target: TARGET },
     preserveEntrySignatures: false,
     checks: { ineffectiveDynamicImport: false },

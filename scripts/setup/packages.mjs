@@ -3,8 +3,12 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 
+/** These small libraries are bundled, because as separate packages they would slow the start by a tenth. */
+export const BUNDLED_LIBRARIES = ["@exodus/bytes"];
+
 /** The development dependencies that `npm start` and `npm run moldau` need in a clone. */
 export const TOOLS_FOR_RUNNING = [
+  ...BUNDLED_LIBRARIES,
   // The bundlers of the command line and of the console's page.
   "rolldown",
   "vite",

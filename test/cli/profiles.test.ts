@@ -229,3 +229,11 @@ test("properties have a precedence, and wrong combinations are refused before co
     assert.match(stderr, message, args.join(" "));
   }
 });
+
+test("a variable with a byte order mark before its name is refused, and not ignored", async () => {
+  for (const name of ["MOLDAU_PASSWORD", "KAFKA_NODE_ID", "AWS_ACCESS_KEY_ID", "CLUSTER_ID"]) {
+    const { code, stderr } = await home({ [`\ufeff${name}`]: "1" }).run(["profile", "list"]);
+    assert.equal(code, 2);
+    assert.match(stderr, new RegExp(`${name} begins with a byte order mark`));
+  }
+});

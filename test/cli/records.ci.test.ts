@@ -326,7 +326,6 @@ test("a file of records can have a byte-order mark, UTF-16, any line ends and bl
     Buffer.from(mark + text),
     Buffer.from(mark + text, "utf16le"),
     Buffer.from(mark + text, "utf16le").swap16(),
-    Buffer.from(text, "utf16le"),
     Buffer.from(`${text.replaceAll("\n", "\r\n")}\r\n\r\n`),
     Buffer.from(text.replaceAll("\n", "\r")),
     Buffer.from(text.replace("\n", `\n${mark}`)),
@@ -348,6 +347,37 @@ test("a file of records can have a byte-order mark, UTF-16, any line ends and bl
       assert.deepEqual(await pairsIn(topic), [...pair, ...pair], `${args.join(" ")} ${index}`);
     }
   }
+});
+
+test("input that is not text is refused, and nothing of such a file is written", async () => {
+  const topic = await moldau.topic();
+  const path = join(scratch.path, "not-text");
+  // The invalid byte is not in the first chunk of the file.
+  const latin1 = Buffer.from(`${"a".repeat(99)}\n`.repeat(1000) + "café\n", "latin1");
+  for (const [bytes, reason] of [
+    [latin1, "is not valid UTF-8"],
+    [Buffer.from("a\nb\n", "utf16le"), "has zero bytes"],
+  ] as const) {
+    fs.writeFileSync(path, bytes);
+    const printed = await moldau.fails(["produce", topic, "-l", path], 2);
+    assert.match(printed, new RegExp(`not-text ${reason}.*nothing was written\n.*-f whole`));
+  }
+  const input = latin1.subarray(-5);
+  assert.match(await moldau.fails(["produce", topic], 2, { input }), /stdin is not valid UTF-8/);
+  assert.deepEqual(await pairsIn(topic), []);
+  await moldau.ok(["produce", topic, "-f", "whole"], { input });
+  assert.equal((await moldau.lines(["consume", topic, "-e"]))[0]?.["valueBase64"], "Y2Fm6Qo=");
+});
+
+test("zero bytes can separate records, or keys from values", async () => {
+  const topic = await moldau.topic();
+  await moldau.ok(["produce", topic, "-D", "\\0"], { input: "a\0b\0" });
+  await moldau.ok(["produce", topic, "-K", "\\0"], { input: "k\0c\n" });
+  assert.deepEqual(await pairsIn(topic), [
+    [null, "a"],
+    [null, "b"],
+    ["k", "c"],
+  ]);
 });
 
 test("blank lines are records, except at the end of a file", async () => {

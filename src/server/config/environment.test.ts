@@ -28,8 +28,8 @@ test("variables set the same settings as in the apache/kafka image", () => {
   }
 });
 
-test("a Windows line end in a variables file does not become part of a name or value", () => {
-  const { layer } = readEnvironment({ "\ufeffKAFKA_NODE_ID": "7\r", KAFKA_LOG_DIRS: "/data\r" });
+test("a Windows line end in a variables file does not become part of a value", () => {
+  const { layer } = readEnvironment({ KAFKA_NODE_ID: "7\r", KAFKA_LOG_DIRS: "/data\r" });
   assert.deepEqual(Object.fromEntries(layer.texts), { "node.id": "7", "log.dirs": "/data" });
 });
 

@@ -66,13 +66,13 @@ export function settingOfVariable(variable: string): string | undefined {
 
 /**
  * The configuration in the environment. `args` are `NAME=value`, as the image's run script takes them,
- * and override variables of the same name. Empty values count, as in the images. The byte order mark and
+ * and override variables of the same name. Empty values count, as in the images. The
  * carriage returns of an `--env-file` saved on Windows are removed.
  */
 export function readEnvironment(env: Environment, args: readonly string[] = []): EnvironmentConfig {
   const variables = new Map<string, string>();
   for (const [name, value] of Object.entries(env)) {
-    if (value !== undefined) variables.set(name.replace(/^\ufeff/, ""), value.replace(/\r$/, ""));
+    if (value !== undefined) variables.set(name, value.replace(/\r$/, ""));
   }
   for (const arg of args) {
     const equals = arg.indexOf("=");

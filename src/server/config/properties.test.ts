@@ -3,7 +3,7 @@ import { test } from "node:test";
 
 import * as fc from "fast-check";
 
-import { formatProperties, parseProperties } from "./properties.ts";
+import { decodeProperties, formatProperties, parseProperties } from "./properties.ts";
 
 /** What `java.util.Properties` makes of such texts. */
 const CASES: readonly (readonly [string, Readonly<Record<string, string>>])[] = [
@@ -35,6 +35,24 @@ test("properties are parsed as in Java", () => {
   for (const [text, entries] of CASES) {
     assert.deepEqual(Object.fromEntries(parseProperties(text)), entries, JSON.stringify(text));
   }
+});
+
+test("Latin-1 is accepted in comments, and refused in names and values", () => {
+  const read = (text: string): unknown =>
+    Object.fromEntries(parseProperties(decodeProperties(Buffer.from(text, "latin1"), "f")));
+  assert.deepEqual(read("# café\na=\\u00e4\\ufffd\n! é"), { a: "ä\ufffd" });
+  for (const entry of ["ä=b", "a=ä", "a=b\\\n# ä"]) {
+    assert.throws(() => read(`# café\n${entry}`), {
+      message: "line 2 of f is not valid UTF-8",
+      remedy: /\\u00e4/,
+    });
+  }
+});
+
+test("a byte order mark within a file does not hide a setting", () => {
+  assert.throws(() => decodeProperties(Buffer.from("\ufeffa=1\n\ufeffb=2\n"), "f"), {
+    message: "line 2 of f begins with a byte order mark",
+  });
 });
 
 test("any names and values survive writing and parsing", async () => {

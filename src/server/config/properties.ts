@@ -1,5 +1,23 @@
 /** Java's properties files: the format of `server.properties` and `meta.properties`. */
-import { splitLines } from "../../common/core/text-encoding.ts";
+import { decodeText, splitLines, TextError } from "../../common/core/text-encoding.ts";
+
+/** The text of a properties file. Java writes Latin-1, so invalid bytes are refused only in names and values. */
+export function decodeProperties(bytes: Uint8Array, file: string): string {
+  const text = decodeText(bytes, { name: file, fatal: false });
+  for (const { line, content } of logicalLines(text)) {
+    if (content.includes("\ufffd")) {
+      throw new TextError(
+        `line ${line} of ${file} is not valid UTF-8`,
+        "Save the file as UTF-8, or write an escape such as \\u00e4 for ä.",
+      );
+    }
+    // In files that were joined, the mark would hide the name after it.
+    if (content.startsWith("\ufeff")) {
+      throw new TextError(`line ${line} of ${file} begins with a byte order mark`, "Remove it.");
+    }
+  }
+  return text;
+}
 
 /** The entries of a properties file; the last of several with the same name counts, as in Java. */
 export function parseProperties(text: string): Map<string, string> {

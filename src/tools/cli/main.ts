@@ -3,7 +3,7 @@ import type { Parsed } from "./command-line/parse.ts";
 import { unusedSettings } from "./connection/unused-settings.ts";
 import { CLUSTER_NODE } from "./start/cluster-messages.ts";
 import { ExitCode } from "./terminal/exit-code.ts";
-import { logProblem, printProblem, problemOf } from "./terminal/problem.ts";
+import { logProblem, printProblem, problemOf, usageProblem } from "./terminal/problem.ts";
 import { write, type Streams, type Terminal } from "./terminal/terminal.ts";
 import { printWarnings } from "./terminal/warnings.ts";
 
@@ -16,6 +16,7 @@ export async function main(
   const terminal = terminalOf(streams, platform);
   try {
     if (argv[0] === COMPLETE) return await printCompletion(terminal, argv.slice(1));
+    refuseMarkedVariable(terminal);
     if (argv[0] === CLUSTER_NODE) {
       const { runClusterNode } = await import("./start/cluster-node.ts");
       return await runClusterNode(terminal, argv.slice(1));
@@ -44,6 +45,16 @@ function terminalOf(streams: Streams, platform: HostPlatform): Terminal {
     env,
     platform,
   };
+}
+
+/** An `--env-file` may put its byte order mark before the first name, and that variable would have no effect. */
+function refuseMarkedVariable({ env }: Terminal): void {
+  const name = Object.keys(env).find((one) => /^\ufeff(?:KAFKA|MOLDAU|AWS|CLUSTER)_/.test(one));
+  if (name === undefined) return;
+  throw usageProblem(
+    `the name of the variable ${name.slice(1)} begins with a byte order mark`,
+    "save the file of variables as UTF-8 without that mark",
+  );
 }
 
 /** The scripts of `moldau completion` call this command, with the words of the command line after a `--`. */

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { STORE_SETTINGS } from "./store-settings.ts";
 import { messageOf, MoldauError } from "../../core/errors.ts";
-import { decodeText } from "../../core/text-encoding.ts";
+import { decoderFor } from "../../core/text-encoding.ts";
 import { clientKey, serverKeys, type KeyPair } from "./key-choice.ts";
 import { pemCertificates, pemKey } from "./pem.ts";
 import {
@@ -154,12 +154,12 @@ async function contentOf(
 }
 
 function pemText({ bytes, path }: StoreInput): string {
-  const raw = bytes.toString("latin1");
-  if (raw.includes("-BEGIN")) return raw;
-  if (raw.replaceAll("\0", "").includes("-BEGIN")) return decodeText(bytes, { name: "the text" });
-  if (raw.trim() === "") throw new StoreFault("content", "it is empty");
+  // Tools write remarks in any encoding between the blocks.
+  const text = decoderFor(bytes, { fatal: false }).decode(bytes);
+  if (text.includes("-BEGIN")) return text;
+  if (text.trim() === "") throw new StoreFault("content", "it is empty");
   // The beginnings of PEM, JKS, JCEKS and DER.
-  if (/^\s*(?:LS0tLS1|\/u3\+7|zs7Oz|MI[A-I])/.test(raw)) {
+  if (/^\s*(?:LS0tLS1|\/u3\+7|zs7Oz|MI[A-I])/.test(text)) {
     throw new StoreFault(
       "content",
       "it is Base64 without a BEGIN line; decode it, or add the BEGIN and END lines",

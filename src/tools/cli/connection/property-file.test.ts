@@ -19,7 +19,7 @@ const SECURED = "security.protocol=SASL_SSL\nsasl.mechanisms=PLAIN\n";
 test("the first line is read in every encoding", () => {
   const marked = `\ufeff${SECURED}`;
   const expected = { "security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN" };
-  const saved = [marked, Buffer.from(marked, "utf16le"), Buffer.from(SECURED, "utf16le")];
+  const saved = [marked, Buffer.from(marked, "utf16le"), Buffer.from(`# é\n${SECURED}`, "latin1")];
   for (const content of [...saved, marked.replaceAll("\n", "\r\n")]) {
     assert.deepEqual(read(content), expected);
   }

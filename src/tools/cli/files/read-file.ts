@@ -1,5 +1,5 @@
 import * as fs from "node:fs";
-import { parseProperties } from "../../../server/config/properties.ts";
+import { decodeProperties, parseProperties } from "../../../server/config/properties.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { asBuffer, decodeText } from "../../../common/core/text-encoding.ts";
 import type { UserFiles } from "../../../common/platform/disk.ts";
@@ -19,14 +19,13 @@ export async function readInput(terminal: Terminal, file: string): Promise<strin
   return decodeText(Buffer.concat(chunks), { name: "stdin" });
 }
 
-/** Reads a properties file as Java does: as Latin-1 if it is not UTF-8. */
 export function readProperties(file: string): Map<string, string> {
   return parseProperties(readPropertiesText(file));
 }
 
 /** The text of a properties file; throws a problem for JSON and XML. */
 export function readPropertiesText(file: string): string {
-  const text = decodeText(readBytes(file), { name: file, orLatin1: true });
+  const text = decodeProperties(readBytes(file), file);
   const format = otherFormatOf(text);
   if (format === undefined) return text;
   throw usageProblem(

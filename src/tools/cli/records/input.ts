@@ -102,22 +102,28 @@ async function* runsOf(
   }
   if (options.format === "csv") {
     const { csvRecordRuns } = await import("./csv/csv-records.ts");
-    yield* csvRecordRuns(utf8Chunks(bytes, name), name, options, position);
+    yield* csvRecordRuns(utf8Chunks(bytes, { name, remedy: CSV_REMEDY }), name, options, position);
     return;
   }
   const reader = new LineReader(name, options, position);
-  for await (const chunk of utf8Chunks(bytes, name, { marksOnly: reader.hasZeros })) {
-    yield reader.push(chunk);
-  }
+  const text = { name, remedy: LINES_REMEDY, allowsZeros: separatesWithZeros(options) };
+  for await (const chunk of utf8Chunks(bytes, text)) yield reader.push(chunk);
   yield reader.end();
+}
+
+const CSV_REMEDY = 'save it as "CSV UTF-8"';
+const LINES_REMEDY =
+  "save it as UTF-8; moldau produce sends binary data with -f whole, or as valueBase64 with -f ndjson";
+
+function separatesWithZeros({ delimiter, keySeparator, headers }: InputOptions): boolean {
+  const separators = [delimiter, keySeparator, ...Object.values({ ...headers })];
+  return separators.some((text = "") => unescapeText(text).includes("\0"));
 }
 
 const NOTHING = Buffer.alloc(0);
 
 /** Turns the lines of one input into records. */
 class LineReader {
-  /** The delimiter contains zero bytes, so they say nothing about the encoding. */
-  readonly hasZeros: boolean;
   readonly #name: string;
   readonly #options: InputOptions;
   readonly #position: InputPosition;
@@ -131,7 +137,6 @@ class LineReader {
   constructor(name: string, options: InputOptions, position: InputPosition) {
     const { delimiter } = options;
     const mark = delimiter === undefined ? undefined : Buffer.from(unescapeText(delimiter));
-    this.hasZeros = mark?.includes(0) ?? false;
     this.#name = name;
     this.#options = options;
     this.#position = position;
@@ -202,7 +207,7 @@ export async function checkFiles(
   let { count: left, heldBytesMax: room = HELD_BYTES_MAX } = limits;
   let bytes = 0;
   for (const [index, file] of files.entries()) {
-    if (file === "-" || !isPlainFile(file) || !canFail(options)) continue;
+    if (file === "-" || !isPlainFile(file) || options.format === "whole") continue;
     position.files = files.slice(index);
     position.fileNumber = index + 1;
     const own = index === 0 ? options : { ...options, fromLine: undefined };
@@ -223,12 +228,6 @@ export async function checkFiles(
     room -= records.sizeBytes;
     records.isComplete = room > 0;
   }
-}
-
-/** Whether a line can be invalid; as a plain value, any line is valid. */
-function canFail({ format, keySeparator, headers, encodeValue }: InputOptions): boolean {
-  if (format !== "lines") return format !== "whole";
-  return keySeparator !== undefined || headers !== undefined || encodeValue !== undefined;
 }
 
 /** Throws for a record that cannot be written. */

@@ -10,7 +10,7 @@ function read(line: string): unknown[] {
   return [key?.toString() ?? null, value?.toString() ?? null, ...pairs];
 }
 
-function refusal(line: string | Buffer, pattern: RegExp): void {
+function refusal(line: string, pattern: RegExp): void {
   assert.throws(
     () => parseRecordJson(line, "line 1"),
     (thrown: { message: string; remedy?: string }) => {
@@ -47,7 +47,6 @@ test("a broken line is refused with its cause", () => {
   refusal('{"key":"c" "value":"3"}', /this is not JSON: expected ',' or '}' after property value/);
   refusal('[{"value":"a"}]', /a record is an object.*\n.*jq -c .* '\.\[\]' an array/);
   refusal("{", /\n.*jq -c \. converts objects/);
-  refusal(Buffer.from('{"value":"caf\xe9"}', "latin1"), /it is not UTF-8/);
   refusal('{"valueBase64":"%"}', /valueBase64 is not Base64/);
   refusal('{"value":"x","partition":"1"}', /partition must be a whole number, not "1"/);
 });

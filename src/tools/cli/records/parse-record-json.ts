@@ -1,5 +1,4 @@
 import { parseBase64 } from "../../changes/input/base64.ts";
-import { isUtf8 } from "node:buffer";
 import { messageOf } from "../../../common/core/errors.ts";
 import {
   isRawNumber,
@@ -62,12 +61,11 @@ const SIXTEEN_DIGITS = /\d{16}/;
 
 /** Parses one line; throws a usage problem that begins with its position. */
 export function parseRecordJson(
-  line: string | Buffer,
+  text: string,
   where: string,
   options: FieldOptions = {},
 ): ParsedRecord {
   const wrong: Complain = (what, remedy) => usageProblem(`${where}: ${what}`, remedy);
-  const text = typeof line === "string" ? line : textOf(line, wrong);
   const fields = fieldsOf(parsedObject(text, wrong), wrong);
   const offset = wholeNumber(fields.offset, "offset", wrong);
   const timestamp = wholeNumber(fields.timestamp, "timestamp", wrong);
@@ -142,13 +140,6 @@ function originalOf(
     `the ${name} was decoded with a schema, but ${why}, and this command has no schema to encode it`,
     `use moldau produce -f ndjson: with --registry and --${name}-schema ID, or with --encode ${name}=json for plain JSON`,
   );
-}
-
-/** Refuses text that is not UTF-8, because decoding would replace such bytes. */
-function textOf(line: Buffer, wrong: Complain): string {
-  const text = line.toString("utf8");
-  if (!text.includes("\ufffd") || isUtf8(line)) return text;
-  throw wrong("it is not UTF-8", "save the file as UTF-8; use valueBase64 for binary values");
 }
 
 const IN_LINES = "write one record per line; jq -c . converts objects, jq -c '.[]' an array";

@@ -6,7 +6,6 @@ import { unescapeText } from "../parsing/escapes.ts";
 import { usageProblem } from "../terminal/problem.ts";
 import type { CsvOptions } from "./csv/csv-options.ts";
 import { parseRecordJson } from "./parse-record-json.ts";
-import { utf8Text } from "./record-json.ts";
 import { checkMilliseconds } from "./timestamps.ts";
 import type { Encoder } from "./types.ts";
 
@@ -122,7 +121,7 @@ export class RecordMaker {
   /** A record from a line of ndjson. */
   json(line: Buffer, where: string): MadeRecord {
     const { fixed, keepPartitions = false, encodeKey, encodeValue } = this.#options;
-    const parsed = parseRecordJson(line, where, { encodeKey, encodeValue });
+    const parsed = parseRecordJson(line.toString("utf8"), where, { encodeKey, encodeValue });
     const { key, value, headers, wasRead } = parsed;
     const timestamp = fixed.timestamp ?? parsed.timestamp;
     if (timestamp !== undefined && !wasRead) checkMilliseconds(timestamp, where);
@@ -162,10 +161,8 @@ export class RecordMaker {
 
   #part(bytes: Buffer, encode: Encoder | undefined, where: string): Buffer | null {
     if (encode === undefined || this.#orNull(bytes) === null) return this.#orNull(bytes);
-    const text = utf8Text(bytes);
-    if (text === undefined) throw usageProblem(`${where} is not UTF-8`, "save the file as UTF-8");
     try {
-      return encode(text);
+      return encode(bytes.toString("utf8"));
     } catch (thrown) {
       throw usageProblem(`${where}: ${messageOf(thrown)}`);
     }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { planAddressChange } from "./address-change.ts";
 import { bootstrapOf, passwordOf, writeClientFiles } from "./client-files.ts";
-import { saveEdit, withProperties } from "./edited-file.ts";
+import { saveEdits, withProperties } from "./edited-file.ts";
 import { ADVERTISED, LISTENERS, NodeSettings } from "./node-settings.ts";
 import { SecureFolder } from "./secure-folder.ts";
 import { settingsText } from "./settings-text.ts";
@@ -32,36 +32,44 @@ function paths(): string[] {
 /** Returns the warnings. */
 function move(hosts: readonly string[], port?: number): string {
   const { edits, warnings } = planAddressChange(folder, { hosts, port });
-  for (const edit of edits) saveEdit(edit);
+  saveEdits(edits);
   return warnings.join("\n");
 }
 
-test("a new address changes no other byte, however the files were saved", () => {
-  const encodings: readonly ((text: string) => Buffer)[] = [
-    (text) => Buffer.from(text),
-    (text) => Buffer.from(text, "latin1"),
-    (text) => Buffer.from(text.replaceAll("\n", "\r")),
-    (text) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`),
-    (text) => Buffer.from(`\ufeff${text}`, "utf16le"),
-    (text) => Buffer.from(text, "utf16le").swap16(),
+test("a new address changes no other character, and the files become UTF-8", () => {
+  const encodings: readonly (readonly [lineEnd: string, encode: (text: string) => Buffer])[] = [
+    ["\n", (text) => Buffer.from(text)],
+    ["\r", (text) => Buffer.from(text)],
+    ["\r\n", (text) => Buffer.from(`\ufeff${text}`)],
+    ["\n", (text) => Buffer.from(`\ufeff${text}`, "utf16le")],
   ];
-  for (const encode of encodings) {
-    const edited = (path: string): Buffer =>
-      encode(`${fs.readFileSync(path, "utf8")}# Jörg chose old:9092`);
+  for (const [lineEnd, encode] of encodings) {
+    const edited = (path: string): string =>
+      `${fs.readFileSync(path, "utf8")}# Jörg chose old:9092`.replaceAll("\n", lineEnd);
     writeFolder("new", 9192);
     const expected = paths().map(edited);
     writeFolder("old", 9092);
-    for (const path of paths()) fs.writeFileSync(path, edited(path));
+    for (const path of paths()) fs.writeFileSync(path, encode(edited(path)));
     fs.chmodSync(folder.settings, 0o660);
     const { mode } = fs.statSync(folder.settings);
     assert.equal(move(["new"], 9192), "");
     assert.deepEqual(
-      paths().map((path) => fs.readFileSync(path)),
+      paths().map((path) => fs.readFileSync(path, "utf8")),
       expected,
     );
     assert.equal(fs.statSync(folder.settings).mode, mode);
     assert.equal(passwordOf(folder, "admin"), "secret");
   }
+});
+
+test("a file with Latin-1 in a comment is refused if it must change, before any file changes", () => {
+  writeFolder("old", 9092);
+  fs.appendFileSync(folder.clientOf("admin"), "# Jörg\n", "latin1");
+  const contents = (): Buffer[] => paths().map((path) => fs.readFileSync(path));
+  const before = contents();
+  assert.equal(move(["old"], 9092), "");
+  assert.throws(() => move(["new"], 9192), { message: /admin\.properties is not valid UTF-8$/ });
+  assert.deepEqual(contents(), before);
 });
 
 test("the user's interfaces, proxies and tunnels stay, with a warning", () => {
@@ -99,7 +107,7 @@ test("repeating an interrupted change finishes it", () => {
   for (let saved = 0; saved <= expected.length; saved++) {
     writeFolder("old", 1, "old:1,old:2");
     const { edits } = planAddressChange(folder, { hosts: [], port: 2 });
-    for (const edit of edits.slice(0, saved)) saveEdit(edit);
+    saveEdits(edits.slice(0, saved));
     move([], 2);
     assert.deepEqual(read(), expected);
   }

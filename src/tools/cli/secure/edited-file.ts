@@ -1,12 +1,11 @@
-/** Changes files that the user may have edited, and keeps their other lines, encoding, line ends and permissions. */
-import { isUtf8 } from "node:buffer";
+/** Changes files that the user may have edited, and keeps their other lines, line ends and permissions. They become UTF-8. */
 import * as fs from "node:fs";
 import {
   formatProperties,
   parseProperties,
   propertiesIn,
 } from "../../../server/config/properties.ts";
-import { decodeText, detectEncoding } from "../../../common/core/text-encoding.ts";
+import { decodeText, TextError } from "../../../common/core/text-encoding.ts";
 import { readBytes } from "../files/read-file.ts";
 
 export interface FileEdit {
@@ -14,30 +13,28 @@ export interface FileEdit {
   readonly text: string;
 }
 
+/** A comment may have invalid bytes as long as the file needs no change. */
 export function readEditedFile(path: string): string {
-  return decodeText(readBytes(path), { name: path, orLatin1: true });
+  return decodeText(readBytes(path), { name: path, fatal: false });
+}
+
+/** Saves no file if one of them would lose its invalid bytes. */
+export function saveEdits(edits: readonly FileEdit[]): void {
+  const invalid = edits.find(({ text }) => text.includes("\ufffd"));
+  if (invalid !== undefined) throw new TextError(`${invalid.path} is not valid UTF-8`);
+  for (const edit of edits) saveEdit(edit);
 }
 
 /** Replaces the file at once, because a node may be reading it. */
-export function saveEdit({ path, text }: FileEdit): void {
+function saveEdit({ path, text }: FileEdit): void {
   const target = fs.realpathSync(path);
   const { mode, uid, gid } = fs.statSync(target);
   const next = `${target}.new`;
   fs.rmSync(next, { force: true });
-  fs.writeFileSync(next, encodeLike(readBytes(target), text), { mode });
+  fs.writeFileSync(next, text, { mode });
   fs.chmodSync(next, mode);
   if (process.getuid?.() === 0) fs.chownSync(next, uid, gid);
   fs.renameSync(next, target);
-}
-
-function encodeLike(former: Buffer, text: string): Buffer {
-  const { encoding = "utf-8", markBytes = 0 } = detectEncoding(former, true) ?? {};
-  const isLatin1 = !isUtf8(former) && !/[\u0100-\uffff]/.test(text);
-  const bytes = Buffer.from(text, encoding !== "utf-8" ? "utf16le" : isLatin1 ? "latin1" : "utf8");
-  return Buffer.concat([
-    former.subarray(0, markBytes),
-    encoding === "utf-16be" ? bytes.swap16() : bytes,
-  ]);
 }
 
 /** Sets properties in the text of a file, or removes those whose value is `undefined`. */

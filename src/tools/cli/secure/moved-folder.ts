@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { readEditedFile, saveEdit } from "./edited-file.ts";
+import { readEditedFile, saveEdits } from "./edited-file.ts";
 import { SecureFolder } from "./secure-folder.ts";
 
 const CERTIFICATE_PATH = /(location(?:=|": "))([^\r\n"]{1,4096}-secure)\/(node|authority)\.pem/g;
@@ -40,6 +40,6 @@ export function updatePaths(folder: SecureFolder): void {
     const file = join(folder.path, name);
     const text = readEditedFile(file);
     const updated = withPresentPaths(file, text);
-    if (updated !== text) saveEdit({ path: file, text: updated });
+    if (updated !== text) saveEdits([{ path: file, text: updated }]);
   }
 }

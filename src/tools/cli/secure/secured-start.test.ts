@@ -145,7 +145,7 @@ test("no encoding of a settings file hides the secure folder, also with --broker
   for (const encode of [
     (text: string) => Buffer.from(text),
     (text: string) => Buffer.from(`\ufeff${text}`),
-    (text: string) => Buffer.from(text, "utf16le"),
+    (text: string) => Buffer.from(`# Jörg\n${text}`, "latin1"),
     (text: string) => Buffer.from(`\ufeff${text}`, "utf16le"),
     (text: string) => Buffer.from(`\ufeff${text}`, "utf16le").swap16(),
   ]) {

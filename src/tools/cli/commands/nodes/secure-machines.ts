@@ -8,7 +8,7 @@ import {
   newPassword,
   writeClientFiles,
 } from "../../secure/client-files.ts";
-import { saveEdit } from "../../secure/edited-file.ts";
+import { saveEdits } from "../../secure/edited-file.ts";
 import {
   planMachineChanges,
   PORTS_PER_NODE,
@@ -202,7 +202,7 @@ async function change(run: Run, changes: MachineChanges): Promise<ExitCode> {
   }
   const issuer = { authority, nowMs: terminal.platform.clock.nowMs() };
   folder.create();
-  for (const edit of edits) saveEdit(edit);
+  saveEdits(edits);
   updatePaths(folder);
   for (const [former, host] of wanted.renamed)
     renameSync(folder.ofMachine(former).path, folder.ofMachine(host).path);

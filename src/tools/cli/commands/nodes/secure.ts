@@ -18,7 +18,7 @@ import {
   newPassword,
   writeClientFiles,
 } from "../../secure/client-files.ts";
-import { saveEdit } from "../../secure/edited-file.ts";
+import { saveEdits } from "../../secure/edited-file.ts";
 import { machinesIn } from "../../secure/machine-folders.ts";
 import { originalOf, updatePaths } from "../../secure/moved-folder.ts";
 import { plannedChanges } from "../../secure/planned-changes.ts";
@@ -141,7 +141,7 @@ async function secureMachine(
     return reportDryRun(terminal, [...plannedChanges(folder, isNew, added), ...edits]);
   }
   folder.create();
-  for (const edit of change.edits) saveEdit(edit);
+  saveEdits(change.edits);
   updatePaths(folder);
   const nowMs = terminal.platform.clock.nowMs();
   const authority = await renewAuthority(folder, nowMs);

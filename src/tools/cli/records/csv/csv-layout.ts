@@ -15,8 +15,6 @@ import {
 /** The number of rows that decide the layout. */
 export const SAMPLE_ROWS = 50;
 const SEPARATORS = [",", ";", "\t", "|"];
-/** The signatures of ZIP (.xlsx, .ods) and of .xls. */
-const WORKBOOKS = ["PK\x03\x04", "\xd0\xcf\x11\xe0"];
 
 export interface CsvLayout extends CsvDialect {
   /** The header is the first row from this line on. */
@@ -26,10 +24,8 @@ export interface CsvLayout extends CsvDialect {
 }
 
 export function findLayout(head: Buffer, name: string, options: CsvOptions): CsvLayout {
+  // In this text, the index of a character is that of its byte.
   const text = head.toString("latin1");
-  if (WORKBOOKS.some((signature) => text.startsWith(signature))) {
-    throw usageProblem(`${name} is a workbook or an archive, not CSV`, 'save it as "CSV UTF-8"');
-  }
   // Files for Excel may name their separator in the first line.
   const declared = /^"?sep=(.)"?[\r\n]/i.exec(text)?.[1];
   const firstLine = options.headerLine ?? (declared === undefined ? 1 : 2);

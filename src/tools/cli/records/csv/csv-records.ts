@@ -4,7 +4,6 @@ import { messageOf } from "../../../../common/core/errors.ts";
 import { countText } from "../../../../common/core/quantity-text.ts";
 import { Problem, usageProblem } from "../../terminal/problem.ts";
 import { isChosenLine } from "../line-ranges.ts";
-import { utf8Text } from "../record-json.ts";
 import { RecordMaker, type InputOptions, type MadeRecord } from "../record-maker.ts";
 import { csvRows, type CsvRun } from "./csv-rows.ts";
 import { isFilled } from "./csv-syntax.ts";
@@ -27,9 +26,9 @@ export async function* csvRecordRuns(
     for (const { line, cells } of rows) {
       position.line = Math.max(line, fromLine);
       try {
-        if (readRow === undefined) readRow = rowReader(cells.map(decodeCell), separator, options);
+        if (readRow === undefined) readRow = rowReader(cells, separator, options);
         else if (line >= fromLine && isChosenLine(options.lines, line, position.fileNumber))
-          yield readRow(cells.map(decodeCell));
+          yield readRow(cells);
       } catch (thrown) {
         const remedy = thrown instanceof Problem ? thrown.remedy : undefined;
         throw usageProblem(`line ${line} of ${name}: ${messageOf(thrown)}`, remedy);
@@ -97,12 +96,4 @@ function checkRow(
       "remove it, or give each file with its own -l",
     );
   }
-}
-
-function decodeCell(latin1: string): string {
-  if (!/[\x80-\xff]/.test(latin1)) return latin1;
-  const text = utf8Text(Buffer.from(latin1, "latin1"));
-  if (text === undefined)
-    throw usageProblem("the row is not UTF-8", 'save the file as "CSV UTF-8"');
-  return text;
 }

@@ -1,7 +1,4 @@
-/**
- * The options of the CSV library, and its rows. Cells are parsed as Latin-1, which keeps every
- * byte, so that invalid UTF-8 can be reported with its line instead of being replaced.
- */
+/** The options of the CSV library, and its rows. */
 
 import type { Options } from "csv-parse";
 
@@ -19,10 +16,7 @@ export interface CsvDialect {
 
 export function parserOptions({ separator, isPadded }: CsvDialect): Options {
   return {
-    encoding: "latin1",
-    delimiter: (isPadded ? [`${separator} `, separator] : [separator]).map((text) =>
-      Buffer.from(text),
-    ),
+    delimiter: isPadded ? [`${separator} `, separator] : [separator],
     record_delimiter: ["\r\n", "\n", "\r"],
     relax_column_count: true,
   };
