@@ -185,7 +185,7 @@ function row(described: ConfigDescription): Row {
 
 test("settings are described and changed as by Apache Kafka", () => {
   const { topics, steps } = JSON.parse(fixture("dynamic-configs.json"));
-  const cluster = new Cluster(parseProperties(fixture("server.properties")));
+  const cluster = new Cluster(parseProperties(fixture("server.properties"), "server.properties"));
   // The controller of a new cluster writes this one (KIP-966).
   cluster.take("BROKER", "", new Map([["min.insync.replicas", "1"]]));
   for (const [name, texts] of Object.entries<Record<string, string>>(topics)) {

@@ -62,7 +62,7 @@ export function loadNodeConfig(inputs: NodeConfigInputs): LoadedConfig {
   const operators: ConfigLayer[] = [];
   for (const file of [inputs.baseFile, inputs.file]) {
     if (file !== undefined)
-      operators.push({ origin: file.name, texts: parseProperties(file.text) });
+      operators.push({ origin: file.name, texts: parseProperties(file.text, file.name) });
   }
   if (inputs.environment !== undefined) operators.push(inputs.environment.layer);
   const set = setLayer(inputs.flags?.set ?? []);

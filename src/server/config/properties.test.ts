@@ -33,13 +33,13 @@ const CASES: readonly (readonly [string, Readonly<Record<string, string>>])[] = 
 
 test("properties are parsed as in Java", () => {
   for (const [text, entries] of CASES) {
-    assert.deepEqual(Object.fromEntries(parseProperties(text)), entries, JSON.stringify(text));
+    assert.deepEqual(Object.fromEntries(parseProperties(text, "f")), entries, JSON.stringify(text));
   }
 });
 
 test("Latin-1 is accepted in comments, and refused in names and values", () => {
   const read = (text: string): unknown =>
-    Object.fromEntries(parseProperties(decodeProperties(Buffer.from(text, "latin1"), "f")));
+    Object.fromEntries(parseProperties(decodeProperties(Buffer.from(text, "latin1"), "f"), "f"));
   assert.deepEqual(read("# café\na=\\u00e4\\ufffd\n! é"), { a: "ä\ufffd" });
   for (const entry of ["ä=b", "a=ä", "a=b\\\n# ä"]) {
     assert.throws(() => read(`# café\n${entry}`), {
@@ -60,13 +60,20 @@ test("any names and values survive writing and parsing", async () => {
   await fc.assert(
     fc.property(entries, fc.string(), (record, comment) => {
       const expected = new Map(Object.entries(record));
-      assert.deepEqual(parseProperties(formatProperties(expected, comment)), expected);
+      assert.deepEqual(parseProperties(formatProperties(expected, comment), "f"), expected);
     }),
   );
 });
 
-test("any text can be parsed", async () => {
-  await fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => void parseProperties(text)));
+test("a malformed escape is refused as in Java, and its value is not shown", () => {
+  assert.throws(() => parseProperties("log.dirs=C:\\users\\me", "f"), {
+    message: "f has a \\u without four hexadecimal digits after it",
+  });
+});
+
+test("any text without such an escape can be parsed", async () => {
+  const texts = fc.string({ unit: "binary" }).filter((text) => !text.includes("\\u"));
+  await fc.assert(fc.property(texts, (text) => void parseProperties(text, "f")));
 });
 
 test("colons and equals signs in values are not escaped", () => {

@@ -117,7 +117,7 @@ test("kafka.properties gets whole values, and only settings", () => {
     KAFKA_LOG4J_ROOT_LOGLEVEL: "WARN",
   });
   const text = fs.readFileSync(image.at("etc/kafka/kafka.properties"), "utf8");
-  assert.equal(parseProperties(text).get("broker.rack"), value);
+  assert.equal(parseProperties(text, "server.properties").get("broker.rack"), value);
   assert.doesNotMatch(text, /heap|loglevel/i);
 });
 

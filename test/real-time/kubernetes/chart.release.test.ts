@@ -162,6 +162,7 @@ test("settings reach the node as they were written, and restart the pods", async
   await helm("upgrade kafka", { config: { ...config, "super.users": "User:ada" } });
   const read = parseProperties(
     (await plane.get("configmaps", "kafka-config")).data["server.properties"] ?? "",
+    "server.properties",
   );
   for (const [name, value] of Object.entries(config)) assert.equal(read.get(name), String(value));
   assert.equal(read.get("super.users"), "User:moldau-node;User:admin;User:ada");

@@ -128,7 +128,7 @@ test("a client logs in with a token of the identity provider", async () => {
 });
 
 test("the mapping rule names applications, and nobody else", () => {
-  const [rules = ""] = parseProperties(markedBlock("mapping-rules")).values();
+  const [rules = ""] = parseProperties(markedBlock("mapping-rules"), "the manual").values();
   const subjects = ["CN=Shop,OU=Apps,O=Example", "CN=Shop,OU=Guests,O=Example"];
   assert.deepEqual(subjects.map(principalMapping(rules)), ["shop", undefined]);
 });

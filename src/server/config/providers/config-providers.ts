@@ -117,7 +117,7 @@ function fromVariable({ path, key, allowed }: Lookup, { env }: ValueSources): st
 }
 
 function fromFile(lookup: Lookup, { readText }: ValueSources): string {
-  const value = parseProperties(readText(allowedPath(lookup))).get(lookup.key);
+  const value = parseProperties(readText(allowedPath(lookup)), lookup.path).get(lookup.key);
   if (value === undefined) throw new Error(`${lookup.path} has no property ${lookup.key}`);
   return value;
 }

@@ -66,7 +66,7 @@ export function writeMetaProperties(
 }
 
 export function parseMetaProperties(text: string, path: string): MetaProperties {
-  const values = parseProperties(text);
+  const values = parseProperties(text, path);
   const version = values.get("version") ?? "0";
   if (version !== "0" && version !== "1") {
     throw new DamagedFileError(path, `unknown version ${version}`);

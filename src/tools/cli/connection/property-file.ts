@@ -19,7 +19,7 @@ export function readClientProperties(file: string): Map<string, string> {
   let hasKnown = false;
   let unknown: string | undefined;
   const text = withPresentPaths(file, readPropertiesText(file));
-  for (const { name, value, line } of propertiesIn(text)) {
+  for (const { key: name, value, startingLineNumber: line } of propertiesIn(text, file)) {
     properties.set(canonicalName(name), valueOf(name, value, `line ${line} of ${file}`));
     if (known.has(name) || flagFor(name) !== undefined) {
       hasKnown = true;

@@ -89,7 +89,7 @@ export function entriesOf(
         }),
       );
     case "properties":
-      return [fact("properties", Object.fromEntries(parseProperties(text(disk, path))))];
+      return [fact("properties", Object.fromEntries(parseProperties(text(disk, path), path)))];
     case "state":
       return [fact("state", stateFields(text(disk, path)))];
   }

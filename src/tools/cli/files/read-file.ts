@@ -20,7 +20,7 @@ export async function readInput(terminal: Terminal, file: string): Promise<strin
 }
 
 export function readProperties(file: string): Map<string, string> {
-  return parseProperties(readPropertiesText(file));
+  return parseProperties(readPropertiesText(file), file);
 }
 
 /** The text of a properties file; throws a problem for JSON and XML. */

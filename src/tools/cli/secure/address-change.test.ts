@@ -116,7 +116,7 @@ test("repeating an interrupted change finishes it", () => {
 test("continued and repeated properties are replaced whole", () => {
   const text = "#a=0\r\na : 1,\\\r\n  2\r\nb=c:\\\\\r\na 3\r\nc = 4";
   assert.equal(
-    withProperties(text, { a: "5", b: undefined, c: "4", d: "6" }),
+    withProperties({ path: "f", text }, { a: "5", b: undefined, c: "4", d: "6" }),
     "#a=0\r\na=5\r\na=5\r\nc = 4\r\nd=6\r\n",
   );
 });

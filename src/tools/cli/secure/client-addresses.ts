@@ -37,15 +37,17 @@ export function editClientFiles(
     const former = readEditedFile(path);
     const text = /\.(py|mjs)$/.test(path)
       ? former.replaceAll(QUOTED_ADDRESSES, editList)
-      : editBootstrap(former, editList);
+      : editBootstrap({ path, text: former }, editList);
     return { path, text, isChanged: text !== former, addresses: lists.flat() };
   });
 }
 
-function editBootstrap(text: string, editList: (list: string) => string): string {
-  const lists = [...parseProperties(text)].filter(([name]) => BOOTSTRAP_SETTINGS.includes(name));
+function editBootstrap(file: FileEdit, editList: (list: string) => string): string {
+  const lists = [...parseProperties(file.text, file.path)].filter(([name]) =>
+    BOOTSTRAP_SETTINGS.includes(name),
+  );
   return withProperties(
-    text,
+    file,
     Object.fromEntries(lists.map(([name, list]) => [name, editList(list)])),
   );
 }

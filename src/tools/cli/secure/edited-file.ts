@@ -39,24 +39,22 @@ function saveEdit({ path, text }: FileEdit): void {
 
 /** Sets properties in the text of a file, or removes those whose value is `undefined`. */
 export function withProperties(
-  text: string,
+  { path, text }: FileEdit,
   values: Readonly<Record<string, string | undefined>>,
 ): string {
   const lineEnd = /\r\n|\n|\r/.exec(text)?.[0] ?? "\n";
   const lines: string[] = text.match(/[^\r\n]*(?:\r\n|\n|\r)|[^\r\n]+/g) ?? [];
-  const present = parseProperties(text);
+  const present = parseProperties(text, path);
   let added = "";
   for (const [name, value] of Object.entries(values)) {
     if (present.get(name) === value) continue;
     const entry =
       value === undefined ? "" : formatProperties([[name, value]]).replace("\n", lineEnd);
     if (!present.has(name)) added += entry;
-    for (const found of propertiesIn(text)) {
-      if (found.name !== name) continue;
-      let end = found.line;
-      while (/(?<!\\)(?:\\\\)*\\[\r\n]+$/.test(lines[end - 1] ?? "")) end++;
-      lines.fill("", found.line, end);
-      lines[found.line - 1] = entry;
+    for (const found of propertiesIn(text, path)) {
+      if (found.key !== name) continue;
+      lines.fill("", found.startingLineNumber, found.endingLineNumber);
+      lines[found.startingLineNumber - 1] = entry;
     }
   }
   const kept = lines.join("");

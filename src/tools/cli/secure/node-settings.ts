@@ -44,12 +44,12 @@ export class NodeSettings implements FileEdit {
   }
 
   get(name: string): string | undefined {
-    return parseProperties(this.text).get(name)?.trim();
+    return parseProperties(this.text, this.path).get(name)?.trim();
   }
 
   set(name: string, value: string | undefined): void {
     if (this.get(name) === value) return;
-    this.text = withProperties(this.text, { [name]: value });
+    this.text = withProperties(this, { [name]: value });
     this.changes.set(name, value);
   }
 

@@ -95,7 +95,7 @@ export function givenSettings(
 ): Map<string, string> {
   const { texts, origins } = readEnvironment(env).layer;
   return new Map([
-    ...parseProperties(file?.text ?? ""),
+    ...(file === undefined ? [] : parseProperties(file.text, file.name)),
     ...[...texts].filter(([name]) => origins?.get(name) !== DERIVED_LISTENERS),
   ]);
 }
@@ -116,7 +116,7 @@ function configProblem(error: ConfigError): Problem {
 /** Reads a `server.properties`; throws a problem for a file without any setting of a broker. */
 export function readSettingsFile(file: string): SettingsFile {
   const text = withPresentPaths(file, readPropertiesText(file));
-  const names = [...parseProperties(text).keys()];
+  const names = [...parseProperties(text, file).keys()];
   const isSetting = (name: string): boolean =>
     name === TIER || brokerSettingsByName.has(name) || listenerSetting(name) !== undefined;
   if (names.length === 0 || names.some(isSetting)) return { name: file, text };
