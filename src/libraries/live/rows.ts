@@ -1,4 +1,4 @@
-import { DueHeap } from "./due-heap.ts";
+import { DueHeap } from "../../common/platform/due-heap.ts";
 import { ALL, isChannelId } from "./selection.ts";
 
 /** The memory of a row besides its text. */

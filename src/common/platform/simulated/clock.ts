@@ -1,3 +1,4 @@
+import TinyQueue from "tinyqueue";
 import type { Clock, Timer, VirtualActivity } from "../clock.ts";
 import { nodeClock } from "../node/clock.ts";
 import { yieldToEventLoop } from "../waiting.ts";
@@ -56,7 +57,7 @@ class SimEvent implements Timer {
 export class SimClock implements WorldClock {
   readonly #trace: SimTrace | undefined;
   readonly #startMs: number;
-  readonly #queue: SimEvent[] = [];
+  readonly #queue = new TinyQueue<SimEvent>([], (a, b) => a.atMs - b.atMs || a.order - b.order);
   #order = 0;
   #nowMs = 0;
   #wallShiftMs = 0;
@@ -86,7 +87,7 @@ export class SimClock implements WorldClock {
   schedule(delayMs: number, label: string, fire: () => void): Timer {
     const delay = Number.isFinite(delayMs) ? Math.max(delayMs, 0) : Number.MAX_SAFE_INTEGER;
     const event = new SimEvent(this.#nowMs + delay, this.#order++, label, fire);
-    this.#push(event);
+    this.#queue.push(event);
     return event;
   }
 
@@ -110,7 +111,7 @@ export class SimClock implements WorldClock {
   step(): void {
     const event = this.#next();
     if (event === undefined) return;
-    this.#pop();
+    this.#queue.pop();
     this.#nowMs = Math.max(this.#nowMs, event.atMs);
     if (this.#trace !== undefined) this.#trace.nowMs = this.#nowMs;
     this.#trace?.note(event.label, this.#nowMs);
@@ -158,42 +159,10 @@ export class SimClock implements WorldClock {
 
   /** The first event that is not cancelled; it stays in the queue. */
   #next(): SimEvent | undefined {
-    while (this.#queue.length > 0 && this.#queue[0]!.fire === undefined) this.#pop();
-    return this.#queue[0];
-  }
-
-  #push(event: SimEvent): void {
     const queue = this.#queue;
-    let at = queue.push(event) - 1;
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      if (!isBefore(event, queue[parent]!)) break;
-      queue[at] = queue[parent]!;
-      at = parent;
-    }
-    queue[at] = event;
+    while (queue.length > 0 && queue.peek()!.fire === undefined) queue.pop();
+    return queue.peek();
   }
-
-  #pop(): void {
-    const queue = this.#queue;
-    const last = queue.pop()!;
-    const size = queue.length;
-    if (size === 0) return;
-    let at = 0;
-    for (;;) {
-      let child = at * 2 + 1;
-      if (child >= size) break;
-      if (child + 1 < size && isBefore(queue[child + 1]!, queue[child]!)) child++;
-      if (!isBefore(queue[child]!, last)) break;
-      queue[at] = queue[child]!;
-      at = child;
-    }
-    queue[at] = last;
-  }
-}
-
-function isBefore(a: SimEvent, b: SimEvent): boolean {
-  return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 }
 
 /** No event of any world runs until these have settled. */

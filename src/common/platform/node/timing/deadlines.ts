@@ -1,28 +1,27 @@
+import { DueHeap } from "../../due-heap.ts";
 import type { Clock, Timer } from "../../clock.ts";
 
 class Deadline implements Timer {
-  readonly atMs: number;
+  readonly dueMs: number;
   readonly fire: () => void;
-  /** The position in the heap; −1 after the deadline has passed or was cancelled. */
-  index = -1;
-  readonly #owner: Deadlines;
+  heapAt = -1;
+  readonly #heap: DueHeap<Deadline>;
 
-  constructor(owner: Deadlines, atMs: number, fire: () => void) {
-    this.#owner = owner;
-    this.atMs = atMs;
+  constructor(heap: DueHeap<Deadline>, dueMs: number, fire: () => void) {
+    this.#heap = heap;
+    this.dueMs = dueMs;
     this.fire = fire;
   }
 
   cancel(): void {
-    this.#owner.remove(this);
+    this.#heap.delete(this);
   }
 }
 
 /** Deadlines that share one timer. That timer stays when they are cancelled, so most deadlines neither set nor clear one. */
 export class Deadlines {
   readonly #clock: Pick<Clock, "monotonicMs" | "setTimer">;
-  /** A binary heap with the earliest deadline first. */
-  readonly #heap: Deadline[] = [];
+  readonly #heap = new DueHeap<Deadline>();
   #timer: Timer | undefined;
   #timerAtMs = Infinity;
 
@@ -31,36 +30,10 @@ export class Deadlines {
   }
 
   add(delayMs: number, fire: () => void): Timer {
-    const deadline = new Deadline(this, this.#clock.monotonicMs() + delayMs, fire);
-    this.#place(deadline, this.#heap.push(deadline) - 1);
-    this.#wakeBy(deadline.atMs);
+    const deadline = new Deadline(this.#heap, this.#clock.monotonicMs() + delayMs, fire);
+    this.#heap.add(deadline);
+    this.#wakeBy(deadline.dueMs);
     return deadline;
-  }
-
-  remove(deadline: Deadline): void {
-    if (deadline.index < 0) return;
-    const last = this.#heap.pop()!;
-    if (last !== deadline) this.#place(last, deadline.index);
-    deadline.index = -1;
-  }
-
-  /** Moves a free position up or down until the deadline belongs there. */
-  #place(deadline: Deadline, free: number): void {
-    const heap = this.#heap;
-    for (;;) {
-      let next = (free - 1) >> 1;
-      if (free === 0 || heap[next]!.atMs <= deadline.atMs) {
-        next = 2 * free + 1;
-        if (next + 1 < heap.length && heap[next + 1]!.atMs < heap[next]!.atMs) next++;
-        if (next >= heap.length || heap[next]!.atMs >= deadline.atMs) break;
-      }
-      const moved = heap[next]!;
-      heap[free] = moved;
-      moved.index = free;
-      free = next;
-    }
-    heap[free] = deadline;
-    deadline.index = free;
   }
 
   #wakeBy(atMs: number): void {
@@ -74,13 +47,17 @@ export class Deadlines {
     const heap = this.#heap;
     const nowMs = this.#clock.monotonicMs();
     try {
-      for (let first = heap[0]; first !== undefined && first.atMs <= nowMs; first = heap[0]) {
-        this.remove(first);
+      for (
+        let first = heap.first;
+        first !== undefined && first.dueMs <= nowMs;
+        first = heap.first
+      ) {
+        heap.delete(first);
         first.fire();
       }
     } finally {
       this.#timerAtMs = Infinity;
-      this.#wakeBy(heap[0]?.atMs ?? Infinity);
+      this.#wakeBy(heap.first?.dueMs ?? Infinity);
     }
   };
 }

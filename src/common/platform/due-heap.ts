@@ -4,7 +4,7 @@ export interface Due {
   heapAt: number;
 }
 
-/** A binary heap by time, from which any item can be removed. */
+/** A binary heap by time, from which any item can be removed. `tinyqueue` can remove only the first. */
 export class DueHeap<T extends Due> {
   readonly #items: T[] = [];
 
