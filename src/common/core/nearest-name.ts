@@ -1,3 +1,5 @@
+import { distance as editDistance } from "fastest-levenshtein";
+
 /** Names that differ in a greater part of their length are not typing errors. */
 const DISTANCE_SHARE_MAX = 0.3;
 /** Longer names are not compared, because the time grows with their length. */
@@ -32,29 +34,11 @@ export function nearestName(
   let bestDistance = editsMax + 1;
   for (const candidate of known) {
     if (Math.abs(candidate.length - wanted.length) >= bestDistance) continue;
-    const distance = editDistance(wanted, candidate.toLowerCase(), bestDistance);
+    const distance = editDistance(wanted, candidate.toLowerCase());
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;
     }
   }
   return best;
-}
-
-/** Number of insertions, deletions and replacements between two texts, up to `limit`. */
-function editDistance(from: string, to: string, limit: number): number {
-  let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (let row = 1; row <= from.length; row++) {
-    const current = [row];
-    let smallest = row;
-    for (let column = 1; column <= to.length; column++) {
-      const replaced = previous[column - 1]! + (from[row - 1] === to[column - 1] ? 0 : 1);
-      const distance = Math.min(replaced, previous[column]! + 1, current[column - 1]! + 1);
-      current.push(distance);
-      if (distance < smallest) smallest = distance;
-    }
-    if (smallest >= limit) return limit;
-    previous = current;
-  }
-  return previous[to.length]!;
 }
