@@ -1,3 +1,4 @@
+import { styleText, type InspectColor } from "node:util";
 import { describeError, jsonLine } from "./json-line.ts";
 
 /** Log levels; a logger writes lines of its level and of those before it. */
@@ -151,25 +152,23 @@ function jsonWriter({ sink, nowMs }: LoggerOptions): LineWriter {
 }
 
 const levelColors = {
-  silent: "",
-  error: "\u001b[31m",
-  warn: "\u001b[33m",
-  info: "\u001b[32m",
-  debug: "\u001b[36m",
-  trace: "\u001b[90m",
-} as const satisfies Record<LogLevel, string>;
-const DIM = "\u001b[2m";
-const RESET = "\u001b[0m";
+  silent: "reset",
+  error: "red",
+  warn: "yellow",
+  info: "green",
+  debug: "cyan",
+  trace: "gray",
+} as const satisfies Record<LogLevel, InspectColor>;
 
 function textWriter({ sink, nowMs, colors = false }: LoggerOptions): LineWriter {
-  const paint = (color: string, text: string): string =>
-    colors ? `${color}${text}${RESET}` : text;
+  const paint = (color: InspectColor, text: string): string =>
+    colors ? styleText(color, text, { validateStream: false }) : text;
   return (level, message, fields) => {
     const time = timeOfDay(nowMs());
     const rest = describeFields(fields);
-    const tail = rest === "" ? "" : ` ${paint(DIM, rest)}`;
+    const tail = rest === "" ? "" : ` ${paint("dim", rest)}`;
     const name = paint(levelColors[level], level.padEnd(5));
-    sink(`${paint(DIM, time)} ${name} ${printable(message)}${tail}\n`);
+    sink(`${paint("dim", time)} ${name} ${printable(message)}${tail}\n`);
   };
 }
 

@@ -1,5 +1,6 @@
 import { fstatSync } from "node:fs";
 import type { Readable, Writable } from "node:stream";
+import { styleText } from "node:util";
 import type { HostPlatform } from "../../../common/platform/host-platform.ts";
 import { escapeData, escapeMessage } from "./control-characters.ts";
 import { inChosenCluster } from "./chosen-cluster.ts";
@@ -78,15 +79,15 @@ type Style = "bold" | "dim" | "red" | "green" | "yellow" | "cyan";
 export function paintFor(terminal: Streams, stream: { readonly isTTY?: boolean }): Paint {
   const colors = wantsColors(terminal, stream);
   const style =
-    (open: number, close: number) =>
+    (name: Style) =>
     (text: string): string =>
-      colors ? `\u001b[${open}m${text}\u001b[${close}m` : text;
+      colors ? styleText(name, text, { validateStream: false }) : text;
   return {
-    bold: style(1, 22),
-    dim: style(2, 22),
-    red: style(31, 39),
-    green: style(32, 39),
-    yellow: style(33, 39),
-    cyan: style(36, 39),
+    bold: style("bold"),
+    dim: style("dim"),
+    red: style("red"),
+    green: style("green"),
+    yellow: style("yellow"),
+    cyan: style("cyan"),
   };
 }
