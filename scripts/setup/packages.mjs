@@ -4,7 +4,13 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 
 /** These small libraries are bundled, because as separate packages they would slow the start by a tenth. */
-export const BUNDLED_LIBRARIES = ["@exodus/bytes", "fastest-levenshtein", "properties-file", "tinyqueue"];
+export const BUNDLED_LIBRARIES = [
+  "@exodus/bytes",
+  "fastest-levenshtein",
+  "immutable",
+  "properties-file",
+  "tinyqueue",
+];
 
 /** The development dependencies that `npm start` and `npm run moldau` need in a clone. */
 export const TOOLS_FOR_RUNNING = [

@@ -10,7 +10,7 @@ type Table = ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | readonly unk
 
 /** Objects of these classes are part of the field that refers to them. */
 const CONTAINERS =
-  /^(Object$|Array|(Weak)?(Map|Set)$|Promise$|(Async)?Generator$|Buffer$|\w+\d+Array$|system |\{|Timeline\w|PersistentMap|Leaf$|Branch$|\w+Table$)/;
+  /^(Object$|Array|(Weak)?(Map|Set)$|Promise$|(Async)?Generator$|Buffer$|\w+\d+Array$|system |\{|Timeline\w|(ArrayMap|BitmapIndexed|HashArrayMap|HashCollision|Value)Node$|\w+Table$)/;
 /** The compiler's data grow while it warms up. */
 const COMPILER_TYPES = new Set(["code", "object shape"]);
 /** The simulator stands for the machines. Its files and objects have their own census. */

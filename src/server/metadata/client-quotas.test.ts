@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PersistentMap } from "../../common/core/persistent-map.ts";
+import { Map as ImmutableMap } from "immutable";
 import { clientQuotaOf, connectionRateOf } from "./client-quotas.ts";
 import { quotaKey, type ClientQuotaImage } from "./image.ts";
 
@@ -11,7 +11,7 @@ function imageOf(name: string, quotas: readonly (readonly [Entity, number])[]) {
     const entity = new Map(Object.entries(fields));
     return [quotaKey(entity), { entity, values: new Map([[name, limit]]) }];
   });
-  return { clientQuotas: PersistentMap.from(entries) };
+  return { clientQuotas: ImmutableMap(entries) };
 }
 
 test("the most specific quota counts, in Kafka's order", () => {

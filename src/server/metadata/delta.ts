@@ -1,5 +1,5 @@
 import { unreachable } from "../../common/core/assert.ts";
-import type { PersistentMapDraft } from "../../common/core/persistent-map.ts";
+import type { PersistentMap } from "../../common/core/persistent-map.ts";
 import type { Uuid } from "../../common/core/uuid.ts";
 import {
   MetadataReplayError,
@@ -54,12 +54,12 @@ export function isSettingRecord({ kind }: ClusterRecord): boolean {
 export class MetadataDelta {
   readonly base: MetadataImage;
   readonly #topics: TopicsDelta;
-  readonly #configs: PersistentMapDraft<ConfigResourceImage>;
-  readonly #clientQuotas: PersistentMapDraft<ClientQuotaImage>;
-  readonly #acls: PersistentMapDraft<AclImage>;
-  readonly #aclIds: PersistentMapDraft<Uuid>;
-  readonly #scram: PersistentMapDraft<ScramImage>;
-  readonly #tokens: PersistentMapDraft<DelegationTokenImage>;
+  #configs: PersistentMap<ConfigResourceImage>;
+  #clientQuotas: PersistentMap<ClientQuotaImage>;
+  #acls: PersistentMap<AclImage>;
+  #aclIds: PersistentMap<Uuid>;
+  #scram: PersistentMap<ScramImage>;
+  #tokens: PersistentMap<DelegationTokenImage>;
   readonly #changedConfigs = new Map<string, ConfigResourceImage>();
   /** The settings that no image has yet, which further records change without a copy. */
   readonly #configDrafts = new Map<string, Map<string, string>>();
@@ -77,12 +77,12 @@ export class MetadataDelta {
   constructor(base: MetadataImage) {
     this.base = base;
     this.#topics = new TopicsDelta(base);
-    this.#configs = base.configs.draft();
-    this.#clientQuotas = base.clientQuotas.draft();
-    this.#acls = base.acls.draft();
-    this.#aclIds = base.aclIds.draft();
-    this.#scram = base.scram.draft();
-    this.#tokens = base.delegationTokens.draft();
+    this.#configs = base.configs;
+    this.#clientQuotas = base.clientQuotas;
+    this.#acls = base.acls;
+    this.#aclIds = base.aclIds;
+    this.#scram = base.scram;
+    this.#tokens = base.delegationTokens;
     this.#metadataVersion = base.features.metadataVersion;
     this.#nextProducerId = base.nextProducerId;
   }
@@ -207,7 +207,7 @@ export class MetadataDelta {
       case "DelegationTokenRecord":
         return this.#applyToken(record.value);
       case "RemoveDelegationTokenRecord":
-        this.#tokens.delete(record.value.tokenId);
+        this.#tokens = this.#tokens.delete(record.value.tokenId);
         return;
       default:
         return unreachable(record, "a metadata record must be of a known kind");
@@ -231,13 +231,13 @@ export class MetadataDelta {
       ...this.#topics.finish(),
       brokers: this.#brokers === undefined ? base.brokers : new Map(this.#brokers),
       controllers: this.#controllers === undefined ? base.controllers : new Map(this.#controllers),
-      configs: this.#configs.finish(),
-      clientQuotas: this.#clientQuotas.finish(),
+      configs: this.#configs,
+      clientQuotas: this.#clientQuotas,
       nextProducerId: this.#nextProducerId,
-      acls: this.#acls.finish(),
-      aclIds: this.#aclIds.finish(),
-      scram: this.#scram.finish(),
-      delegationTokens: this.#tokens.finish(),
+      acls: this.#acls,
+      aclIds: this.#aclIds,
+      scram: this.#scram,
+      delegationTokens: this.#tokens,
     });
   }
 
@@ -267,15 +267,16 @@ export class MetadataDelta {
     if (value.value === null) values.delete(value.name);
     else values.set(value.name, value.value);
     const resource = { type: value.resourceType, name: value.resourceName, values };
-    if (values.size === 0) this.#configs.delete(key);
-    else this.#configs.set(key, resource);
+    if (values.size === 0) this.#configs = this.#configs.delete(key);
+    else this.#configs = this.#configs.set(key, resource);
     this.#changedConfigs.set(key, resource);
   }
 
   #removeConfigs(type: number, name: string): void {
     const key = configKey(type, name);
     this.#configDrafts.delete(key);
-    if (!this.#configs.delete(key)) return;
+    if (!this.#configs.has(key)) return;
+    this.#configs = this.#configs.delete(key);
     this.#changedConfigs.set(key, { type, name, values: new Map() });
   }
 
@@ -285,8 +286,8 @@ export class MetadataDelta {
     const values = new Map(this.#clientQuotas.get(key)?.values);
     if (value.remove) values.delete(value.key);
     else values.set(value.key, value.value);
-    if (values.size === 0) this.#clientQuotas.delete(key);
-    else this.#clientQuotas.set(key, { entity, values });
+    if (values.size === 0) this.#clientQuotas = this.#clientQuotas.delete(key);
+    else this.#clientQuotas = this.#clientQuotas.set(key, { entity, values });
   }
 
   // ---- brokers and controllers
@@ -350,23 +351,23 @@ export class MetadataDelta {
 
   #setAcl(acl: AclImage): void {
     this.#removeAcl(acl.id);
-    this.#acls.set(acl.id, acl);
-    this.#aclIds.set(aclKey(acl), acl.id);
+    this.#acls = this.#acls.set(acl.id, acl);
+    this.#aclIds = this.#aclIds.set(aclKey(acl), acl.id);
   }
 
   #removeAcl(id: Uuid): void {
     const before = this.#acls.get(id);
     if (before !== undefined) {
-      this.#acls.delete(id);
+      this.#acls = this.#acls.delete(id);
       const key = aclKey(before);
-      if (this.#aclIds.get(key) === id) this.#aclIds.delete(key);
+      if (this.#aclIds.get(key) === id) this.#aclIds = this.#aclIds.delete(key);
     }
     this.#changedAcls.add(id);
   }
 
   #applyScram(value: ClusterRecordValue<"UserScramCredentialRecord">): void {
     const key = scramKey(value.mechanism, value.name);
-    this.#scram.set(key, {
+    this.#scram = this.#scram.set(key, {
       user: value.name,
       mechanism: value.mechanism,
       salt: value.salt,
@@ -378,11 +379,11 @@ export class MetadataDelta {
 
   #removeScram(mechanism: number, user: string): void {
     const key = scramKey(mechanism, user);
-    this.#scram.delete(key);
+    this.#scram = this.#scram.delete(key);
   }
 
   #applyToken(value: ClusterRecordValue<"DelegationTokenRecord">): void {
-    this.#tokens.set(value.tokenId, {
+    this.#tokens = this.#tokens.set(value.tokenId, {
       tokenId: value.tokenId,
       owner: value.owner,
       requester: value.requester,

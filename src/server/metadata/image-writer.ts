@@ -1,3 +1,4 @@
+import { valuesByKey } from "../../common/core/persistent-map.ts";
 import { supports, METADATA_VERSION, recordVersionsAt } from "./features.ts";
 import type { ClusterRecord } from "./cluster-record.ts";
 import type { BrokerImage, ControllerImage, MetadataImage, PartitionImage } from "./image.ts";
@@ -18,20 +19,20 @@ export function* recordsOfImage(image: MetadataImage): IterableIterator<ClusterR
   if (supports(metadataVersion, "controllerRegistration")) {
     for (const controller of sortedById(image.controllers)) yield registerController(controller);
   }
-  for (const topic of image.topicsById.values()) {
+  for (const topic of valuesByKey(image.topicsById)) {
     yield { kind: "TopicRecord", version: 0, value: { name: topic.name, topicId: topic.id } };
     for (const [index, partition] of topic.partitions.entries()) {
       yield partitionRecord(topic.id, index, partition, metadataVersion);
     }
   }
-  for (const { type, name: resourceName, values } of image.configs.values()) {
+  for (const { type, name: resourceName, values } of valuesByKey(image.configs)) {
     for (const [name, value] of values) {
       const config = { resourceType: type, resourceName, name, value };
       yield { kind: "ConfigRecord", version: 0, value: config };
     }
   }
   yield* quotaAndProducerRecords(image);
-  for (const acl of image.acls.values()) {
+  for (const acl of valuesByKey(image.acls)) {
     yield { kind: "AccessControlEntryRecord", version: 0, value: acl };
   }
   yield* credentialRecords(image, metadataVersion);
@@ -46,7 +47,7 @@ function* featureRecords(
 }
 
 function* quotaAndProducerRecords(image: MetadataImage): IterableIterator<ClusterRecord> {
-  for (const quota of image.clientQuotas.values()) {
+  for (const quota of valuesByKey(image.clientQuotas)) {
     const entity = [...quota.entity].map(([entityType, entityName]) => ({
       entityType,
       entityName,
@@ -66,7 +67,7 @@ function* credentialRecords(
   metadataVersion: number,
 ): IterableIterator<ClusterRecord> {
   if (supports(metadataVersion, "scram")) {
-    for (const { user, ...credential } of image.scram.values()) {
+    for (const { user, ...credential } of valuesByKey(image.scram)) {
       yield {
         kind: "UserScramCredentialRecord",
         version: 0,
@@ -75,7 +76,7 @@ function* credentialRecords(
     }
   }
   if (!supports(metadataVersion, "delegationTokens")) return;
-  for (const token of image.delegationTokens.values()) {
+  for (const token of valuesByKey(image.delegationTokens)) {
     yield {
       kind: "DelegationTokenRecord",
       version: 0,

@@ -1,4 +1,5 @@
-import { PersistentMap } from "../../common/core/persistent-map.ts";
+import { Map as ImmutableMap } from "immutable";
+import type { PersistentMap } from "../../common/core/persistent-map.ts";
 import type { Uuid } from "../../common/core/uuid.ts";
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "./features.ts";
 
@@ -222,17 +223,17 @@ export class MetadataImage implements MetadataImageParts {
   static readonly empty = new MetadataImage({
     provenance: { offset: -1, epoch: -1, timestampMs: -1 },
     features: { metadataVersion: undefined, levels: new Map() },
-    topicsByName: PersistentMap.empty(),
-    topicsById: PersistentMap.empty(),
+    topicsByName: ImmutableMap(),
+    topicsById: ImmutableMap(),
     brokers: new Map(),
     controllers: new Map(),
-    configs: PersistentMap.empty(),
-    clientQuotas: PersistentMap.empty(),
+    configs: ImmutableMap(),
+    clientQuotas: ImmutableMap(),
     nextProducerId: -1,
-    acls: PersistentMap.empty(),
-    aclIds: PersistentMap.empty(),
-    scram: PersistentMap.empty(),
-    delegationTokens: PersistentMap.empty(),
+    acls: ImmutableMap(),
+    aclIds: ImmutableMap(),
+    scram: ImmutableMap(),
+    delegationTokens: ImmutableMap(),
   });
 
   /** Whether the cluster has no bootstrap records yet. */

@@ -1,4 +1,4 @@
-import type { PersistentMapDraft } from "../../common/core/persistent-map.ts";
+import type { PersistentMap } from "../../common/core/persistent-map.ts";
 import type { Uuid } from "../../common/core/uuid.ts";
 import { MetadataReplayError, type ClusterRecordValue } from "./cluster-record.ts";
 import type { MetadataImage, PartitionImage, TopicImage } from "./image.ts";
@@ -56,15 +56,15 @@ class TopicDraft implements TopicDelta {
 /** The changes of topics since an image. */
 export class TopicsDelta {
   readonly #base: MetadataImage;
-  readonly #byName: PersistentMapDraft<TopicImage>;
-  readonly #byId: PersistentMapDraft<TopicImage>;
+  #byName: PersistentMap<TopicImage>;
+  #byId: PersistentMap<TopicImage>;
   readonly #changed = new Map<Uuid, TopicDraft>();
   readonly #deleted = new Map<Uuid, TopicImage>();
 
   constructor(base: MetadataImage) {
     this.#base = base;
-    this.#byName = base.topicsByName.draft();
-    this.#byId = base.topicsById.draft();
+    this.#byName = base.topicsByName;
+    this.#byId = base.topicsById;
   }
 
   /** Topics that are new or have new or changed partitions, by id. */
@@ -82,8 +82,8 @@ export class TopicsDelta {
     if (this.#byName.get(topic.name) !== undefined || this.#byId.get(topic.id) !== undefined) {
       throw new MetadataReplayError(`the topic ${topic.name} (${topic.id}) is created twice`);
     }
-    this.#byName.set(topic.name, topic);
-    this.#byId.set(topic.id, topic);
+    this.#byName = this.#byName.set(topic.name, topic);
+    this.#byId = this.#byId.set(topic.id, topic);
     this.#changed.set(topic.id, new TopicDraft(topic, true));
   }
 
@@ -110,8 +110,8 @@ export class TopicsDelta {
     if (topic === undefined) {
       throw new MetadataReplayError(`the removed topic ${value.topicId} does not exist`);
     }
-    this.#byName.delete(topic.name);
-    this.#byId.delete(topic.id);
+    this.#byName = this.#byName.delete(topic.name);
+    this.#byId = this.#byId.delete(topic.id);
     this.#changed.delete(topic.id);
     const before = this.#base.topicById(topic.id);
     if (before !== undefined) this.#deleted.set(topic.id, before);
@@ -121,7 +121,7 @@ export class TopicsDelta {
   /** An empty name stands for all topics. */
   applyClearElr(value: ClusterRecordValue<"ClearElrRecord">): void {
     if (value.topicName === "") {
-      for (const topic of this.#byId.finish().values()) this.#clearElr(topic.id);
+      for (const topic of this.#byId.values()) this.#clearElr(topic.id);
       return;
     }
     const topic = this.#byName.get(value.topicName);
@@ -156,9 +156,9 @@ export class TopicsDelta {
   finish(): Pick<MetadataImage, "topicsByName" | "topicsById"> {
     for (const draft of this.#changed.values()) {
       const topic = draft.image();
-      this.#byName.set(topic.name, topic);
-      this.#byId.set(topic.id, topic);
+      this.#byName = this.#byName.set(topic.name, topic);
+      this.#byId = this.#byId.set(topic.id, topic);
     }
-    return { topicsByName: this.#byName.finish(), topicsById: this.#byId.finish() };
+    return { topicsByName: this.#byName, topicsById: this.#byId };
   }
 }

@@ -1,4 +1,5 @@
 /** CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken (KIP-48). */
+import { valuesByKey } from "../../../common/core/persistent-map.ts";
 import { protocolOfListener } from "../../config/listeners.ts";
 import {
   createDelegationToken as createApi,
@@ -98,7 +99,7 @@ function describe(
     ({ principalType, principalName }) => `${principalType}:${principalName}`,
   );
   const tokens = [];
-  for (const token of broker.metadata.image.delegationTokens.values()) {
+  for (const token of valuesByKey(broker.metadata.image.delegationTokens)) {
     const isWanted = ({ owner, requester, renewers }: DelegationTokenImage): boolean =>
       wanted === undefined || wanted.some((one) => [owner, requester, ...renewers].includes(one));
     if (isWanted(token)) tokens.push(describedToken(token, secret));

@@ -1,3 +1,5 @@
+import { compareText } from "../../../common/core/lists.ts";
+import type { AclImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   describeAclsRequest,
@@ -47,10 +49,14 @@ function* describeInSteps(
   { metadata }: Parts,
 ): Steps<DescribeAclsResponseInput> {
   const patterns = new Map<string, ResourceAnswer & { readonly acls: AclAnswer[] }>();
+  const matching: AclImage[] = [];
   let seen = 0;
   for (const acl of metadata.image.acls.values()) {
     if (++seen % STEP_ACLS === 0) yield;
-    if (!matchesFilter(request, acl)) continue;
+    if (matchesFilter(request, acl)) matching.push(acl);
+  }
+  for (const acl of matching.sort((a, b) => compareText(a.id, b.id))) {
+    if (++seen % STEP_ACLS === 0) yield;
     const { resourceType, patternType, resourceName } = acl;
     const { principal, host, operation, permissionType } = acl;
     const key = `${resourceType}:${patternType}:${resourceName}`;

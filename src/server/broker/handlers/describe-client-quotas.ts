@@ -1,3 +1,4 @@
+import { valuesByKey } from "../../../common/core/persistent-map.ts";
 import { apiError, type ApiError } from "../../controller/rules/decision.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
@@ -25,7 +26,7 @@ function handle(
     return { errorCode: refused.code, errorMessage: refused.message, entries: null };
   }
   const entries = [];
-  for (const { entity, values } of metadata.image.clientQuotas.values()) {
+  for (const { entity, values } of valuesByKey(metadata.image.clientQuotas)) {
     if (strict && entity.size !== components.length) continue;
     if (!components.every((component) => matches(entity, component))) continue;
     entries.push({

@@ -1,3 +1,4 @@
+import { valuesByKey } from "../../../common/core/persistent-map.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   describeUserScramCredentialsRequest,
@@ -18,7 +19,7 @@ function handle(
   { metadata }: Uses<"metadata">,
 ): DescribeUserScramCredentialsResponseInput {
   const known = new Map<string, { mechanism: number; iterations: number }[]>();
-  for (const { user, mechanism, iterations } of metadata.image.scram.values()) {
+  for (const { user, mechanism, iterations } of valuesByKey(metadata.image.scram)) {
     known.set(user, [...(known.get(user) ?? []), { mechanism, iterations }]);
   }
   const times = new Map<string, number>();

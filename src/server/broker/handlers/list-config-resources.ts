@@ -1,3 +1,4 @@
+import { valuesByKey } from "../../../common/core/persistent-map.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
 import {
   listConfigResourcesRequest,
@@ -37,7 +38,7 @@ function handle(
   const add = (resourceType: number, resourceName: string): void => {
     if (types.has(resourceType)) configResources.push({ resourceType, resourceName });
   };
-  for (const { type, name } of broker.metadata.image.configs.values()) {
+  for (const { type, name } of valuesByKey(broker.metadata.image.configs)) {
     if (type === ConfigResourceType.GROUP || type === ConfigResourceType.CLIENT_METRICS) {
       add(type, name);
     }

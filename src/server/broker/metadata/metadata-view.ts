@@ -1,3 +1,4 @@
+import { valuesByKey } from "../../../common/core/persistent-map.ts";
 import type { FeaturesView } from "../../controller/quorum-member.ts";
 import { isDirectoryOnline } from "../../controller/rules/election-rules.ts";
 import type { Uuid } from "../../../common/core/uuid.ts";
@@ -36,7 +37,7 @@ export class MetadataView implements ClusterMetadata {
   }
 
   topics(): TopicImage[] {
-    return [...this.image.topicsByName.values()];
+    return [...valuesByKey(this.image.topicsByName)];
   }
 
   /** Clients see no leaders while a topic is being restored, so that tools do not wait for it. */

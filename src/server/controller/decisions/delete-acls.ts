@@ -1,3 +1,4 @@
+import { compareText } from "../../../common/core/lists.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import { aclKey, type AclImage, type MetadataImage } from "../../metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error-code.ts";
@@ -68,6 +69,7 @@ export function* decideDeleteAcls(
       const message = `Cannot remove more than ${RECORDS_PER_REQUEST_MAX} acls in a single delete operation.`;
       return { records: [], reply: refuseAll(request, apiError("INVALID_REQUEST", message)) };
     }
+    matching.sort((a, b) => compareText(a.id, b.id));
     filterResults.push(resultOf(noError, matching));
   }
   const records = Array.from(deleted, (id): ClusterRecord => {

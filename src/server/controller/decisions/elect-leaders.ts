@@ -1,3 +1,4 @@
+import { valuesByKey } from "../../../common/core/persistent-map.ts";
 import type { ClusterRecord } from "../../metadata/cluster-record.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import { NO_LEADER } from "../../metadata/partition-image.ts";
@@ -68,7 +69,7 @@ export function decideElectLeaders(
   };
   const results: TopicResult[] = [];
   if (request.topicPartitions === null) {
-    for (const topic of state.image.topicsByName.values()) {
+    for (const topic of valuesByKey(state.image.topicsByName)) {
       const rules = electionRulesOf(state, topic.name);
       const partitionResult = [...topic.partitions.keys()]
         .map((partitionId) => resultOf(partitionId, elect(topic, partitionId, rules)))

@@ -1,3 +1,4 @@
+import { valuesByKey } from "../../../common/core/persistent-map.ts";
 import type { TopicImage } from "../../metadata/image.ts";
 import {
   listPartitionReassignmentsRequest,
@@ -31,7 +32,7 @@ export function decideListPartitionReassignments(
     if (partitions.length > 0) ongoing.push({ name: topic.name, partitions });
   };
   if (topics === null) {
-    for (const topic of image.topicsByName.values()) add(topic, topic.partitions.keys());
+    for (const topic of valuesByKey(image.topicsByName)) add(topic, topic.partitions.keys());
   } else {
     for (const { name, partitionIndexes } of topics) {
       const topic = image.topic(name);
