@@ -1,6 +1,8 @@
 /**
  * XXH3 with 64 bits and seed 0, as Apache Kafka stores it in the records of groups. Long inputs are the rule (four
  * bytes or more for each partition), so their loop computes with halves of 32 bits; the rest uses `bigint`.
+ *
+ * The libraries need native code, which a bundled test kit lacks, or WebAssembly, which `node --jitless` lacks.
  */
 
 const MASK = 0xffff_ffff_ffff_ffffn;
