@@ -18,6 +18,7 @@ import {
   mockAws,
   mockWithTls,
   refusal,
+  setVariables,
 } from "./mock-aws.fixture.ts";
 
 const HOUR_MS = 3_600_000;
@@ -45,12 +46,7 @@ function roleKeys(aws: MockAws, id: string): Answer {
 
 /** The provider for instances reads its address from the process. */
 function actAsInstance(t: TestContext, { url }: MockAws): void {
-  const before = process.env.AWS_EC2_METADATA_SERVICE_ENDPOINT;
-  process.env.AWS_EC2_METADATA_SERVICE_ENDPOINT = url;
-  t.after(() => {
-    if (before === undefined) delete process.env.AWS_EC2_METADATA_SERVICE_ENDPOINT;
-    else process.env.AWS_EC2_METADATA_SERVICE_ENDPOINT = before;
-  });
+  setVariables(t, { AWS_EC2_METADATA_SERVICE_ENDPOINT: url });
 }
 
 /** The key id and the session token with which the store signs now. */

@@ -1,28 +1,22 @@
 import assert from "node:assert/strict";
-import { hash } from "node:crypto";
 import { test } from "node:test";
 import { S3Store } from "../../../src/common/platform/node/buckets/s3-store.ts";
 import { nodeClock } from "../../../src/common/platform/node/clock.ts";
 import { patternBytes } from "../../../src/common/platform/simulated/object-store-conformance.fixture.ts";
 import { loopbackTls } from "./mock-aws.fixture.ts";
-import { startMinio } from "./s3-servers.fixture.ts";
+import { BUCKET, startMinio } from "./s3-servers.fixture.ts";
 import { testS3Server } from "./s3-suite.fixture.ts";
 
-const LOCK = Buffer.from(
-  "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>" +
-    "<Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>",
-);
+const LOCK = {
+  ObjectLockEnabled: "Enabled",
+  Rule: { DefaultRetention: { Mode: "COMPLIANCE", Days: 1 } },
+} as const;
 
 test("the S3 store works with MinIO over TLS, with versioning and Object Lock", async (t) => {
   await using server = await startMinio(loopbackTls(t));
-  const headers = { "content-md5": hash("md5", LOCK, "base64") };
-  await server.request({
-    method: "PUT",
-    key: "",
-    query: { "object-lock": "" },
-    headers,
-    body: LOCK,
-  });
+  await server.request((s3, sending) =>
+    s3.putObjectLockConfiguration({ Bucket: BUCKET, ObjectLockConfiguration: LOCK }, sending),
+  );
   await testS3Server(t, server);
   const open = (kmsKey?: string): S3Store => {
     const store = new S3Store({ ...server.location("locked/"), kmsKey }, server.env, nodeClock);
@@ -36,13 +30,11 @@ test("the S3 store works with MinIO over TLS, with versioning and Object Lock", 
     await store.delete("a");
     assert.equal(store.isVersioned, true);
     await assert.rejects(store.get("a"), { kind: "not-found" });
-    const versions = await server.request({
-      method: "GET",
-      key: "",
-      query: { versions: "", prefix: "locked/a" },
-    });
-    const [, versionId = ""] = /<DeleteMarker>.*?<VersionId>(.*?)</s.exec(versions) ?? [];
-    await server.request({ method: "DELETE", key: "locked/a", query: { versionId } });
+    const { DeleteMarkers } = await server.request((s3, sending) =>
+      s3.listObjectVersions({ Bucket: BUCKET, Prefix: "locked/a" }, sending),
+    );
+    const marker = { Bucket: BUCKET, Key: "locked/a", VersionId: DeleteMarkers?.[0]?.VersionId };
+    await server.request((s3, sending) => s3.deleteObject(marker, sending));
     assert.equal(String(await store.get("a")), "content");
   });
 

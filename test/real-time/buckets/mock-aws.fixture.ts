@@ -24,7 +24,7 @@ import { DUMMY_KEYS } from "./s3-servers.fixture.ts";
 const PAUSE_MS_MAX = 1500;
 
 export interface Received {
-  /** The method and the path, as in `GET /b/key`. */
+  /** The method and the path, as in `GET /b/key`. It lacks the parameter `x-id` of the SDK, which S3 ignores. */
   readonly line: string;
   readonly headers: http.IncomingHttpHeaders;
   readonly body: Buffer;
@@ -63,7 +63,8 @@ export async function mockAws(
   const planned: Answer[] = [];
   const serve: http.RequestListener = (request, response) => {
     const respond = (body: Buffer): void => {
-      const one = { line: `${request.method} ${request.url}`, headers: request.headers, body };
+      const line = `${request.method} ${request.url}`.replace(/[?&]x-id=\w+/, "");
+      const one = { line, headers: request.headers, body };
       received.push(one);
       response.sendDate = false;
       (planned.shift() ?? usual)(response, one);
@@ -101,6 +102,18 @@ export async function mockAws(
     return store;
   };
   return { url, received, planned, time, open };
+}
+
+/** Sets variables of this process until the test ends, because AWS's libraries read them there. */
+export function setVariables(t: TestContext, variables: Readonly<Record<string, string>>): void {
+  for (const [name, value] of Object.entries(variables)) {
+    const before = process.env[name];
+    process.env[name] = value;
+    t.after(() => {
+      if (before === undefined) delete process.env[name];
+      else process.env[name] = before;
+    });
+  }
 }
 
 /** Creates a CA, and a certificate for a server on loopback. `AWS_CA_BUNDLE` is the CA's file. */

@@ -12,7 +12,11 @@ import { patternBytes } from "../../../src/common/platform/simulated/object-stor
 import { type Answer, answer, mockAws, mockWithTls, refusal } from "./mock-aws.fixture.ts";
 import { DUMMY_KEYS } from "./s3-servers.fixture.ts";
 
-const STARTED = answer(200, "<UploadId>u&amp;1</UploadId>");
+const STARTED = answer(
+  200,
+  "<InitiateMultipartUploadResult><UploadId>u&amp;1</UploadId></InitiateMultipartUploadResult>",
+);
+const PAGE = "<!doctype html><html><body>Sign in</body></html>";
 const COMPLETED = answer(
   200,
   ' <CompleteMultipartUploadResult xmlns="x"></CompleteMultipartUploadResult>',
@@ -74,7 +78,11 @@ test("a success that S3 would not send is not believed", async (t) => {
   const cases: [Answer, (store: ObjectStore) => Promise<unknown>][] = [
     [answer(200, "", {}), (store) => store.put("a", Buffer.of(1))],
     [answer(200, "<html>"), (store) => store.put("a", Buffer.of(1))],
+    [answer(200, PAGE), (store) => store.put("a", Buffer.of(1))],
+    [answer(200, PAGE), (store) => store.put("a", Buffer.alloc(9 << 20))],
     [answer(200, "<html>"), (store) => store.list("")],
+    [answer(200, PAGE), (store) => store.list("")],
+    [answer(200), (store) => store.list("")],
     [answer(200, "<ListBucketResult><Contents>"), (store) => store.list("")],
     [
       answer(200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"),
@@ -110,6 +118,20 @@ test("the store learns the region of its bucket", async (t) => {
   );
 });
 
+test("another store may name a region in its error, also one that cannot be in a host name", async (t) => {
+  const aws = await mockAws(t);
+  const fields = "<Code>AuthorizationHeaderMalformed</Code><Region>my_site</Region>";
+  aws.planned.push(answer(400, `<Error>${fields}</Error>`));
+  await aws.open().get("a");
+  assert.equal(aws.received.at(-1)?.headers.authorization?.split("/")[2], "my_site");
+});
+
+test("a web page does not confirm a part of an upload", async (t) => {
+  const aws = await mockAws(t, answer(200, PAGE));
+  aws.planned.push(STARTED);
+  await assert.rejects(aws.open({ partBytes: 100 }).put("a", patternBytes(150)), /not confirm/);
+});
+
 test("only the failed part of an upload is sent again, with its hash", async (t) => {
   const aws = await mockAws(t);
   aws.planned.push(
@@ -130,6 +152,8 @@ test("an upload that cannot be completed fails, and its parts are removed", asyn
   for (const ending of [
     refusal(200, "InternalError"),
     answer(200, "  "),
+    answer(200, PAGE),
+    answer(200, "<Error><Code>InternalError</Code></Error>\n"),
     refusal(403, "AccessDenied"),
   ]) {
     const aws = await mockAws(t, ending);

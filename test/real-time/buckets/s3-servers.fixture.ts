@@ -15,7 +15,7 @@ import { eventually } from "../../../src/common/platform/simulated/eventually.fi
 import { reservePorts } from "../ports.fixture.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const BUCKET = "moldau";
+export const BUCKET = "moldau";
 const OUTPUT_LENGTH_MAX = 4000;
 export const DUMMY_KEYS = { accessKeyId: "dummy-key-id", secretAccessKey: "dummy/secret+key" };
 
@@ -25,8 +25,8 @@ export interface S3Server extends AsyncDisposable {
   readonly env: Readonly<Record<string, string>>;
   /** A prefix of that bucket, such as `one/`, with the endpoint and the keys. */
   location(prefix: string): S3Location;
-  /** Sends a signed request to the bucket, and resolves with the body of the answer. */
-  request(request: Omit<S3Request<string>, "read">): Promise<string>;
+  /** Calls the SDK with the keys of the server. */
+  request<Output>(ask: S3Request<Output, Output>["ask"]): Promise<Output>;
 }
 
 interface Launch {
@@ -37,7 +37,7 @@ interface Launch {
   readonly env?: Readonly<Record<string, string>>;
   /** Set if the server uses TLS. */
   readonly trust?: { readonly AWS_CA_BUNDLE: string };
-  readonly bucketHeaders?: Readonly<Record<string, string>>;
+  readonly hasObjectLock?: true;
   readonly files?: Readonly<Record<string, string>>;
 }
 
@@ -90,7 +90,7 @@ export async function startMinio({
     args: ["server", "data", "--address", `127.0.0.1:${port}`, "--certs-dir", "."],
     files: { "public.crt": credential.cert, "private.key": credential.key },
     trust: { AWS_CA_BUNDLE },
-    bucketHeaders: { "x-amz-bucket-object-lock-enabled": "true" },
+    hasObjectLock: true,
     env: {
       MINIO_KMS_SECRET_KEY: `test-key:${Buffer.alloc(32).toString("base64")}`,
       MINIO_ROOT_USER: DUMMY_KEYS.accessKeyId,
@@ -146,7 +146,7 @@ async function start(launch: Launch): Promise<S3Server> {
       AWS_SECRET_ACCESS_KEY: DUMMY_KEYS.secretAccessKey,
     },
     location,
-    request: (request) => client.send(call, { ...request, read: ({ body }) => body.toString() }),
+    request: (ask) => client.send(call, { ask, read: (_, output) => output }),
     async [Symbol.asyncDispose]() {
       client.close();
       process.off("exit", kill);
@@ -167,16 +167,20 @@ async function start(launch: Launch): Promise<S3Server> {
 /** SeaweedFS accepts one upload, and holds the next for about 13 seconds while its master warms up. */
 async function prepareBucket(
   server: S3Server,
-  { bucketHeaders = {} }: Launch,
+  { hasObjectLock }: Launch,
   isRunning: () => boolean,
 ): Promise<void> {
-  for (const request of [
-    { method: "PUT", key: "", headers: bucketHeaders, body: Buffer.alloc(0) },
-    { method: "PUT", key: "ready", body: Buffer.alloc(70_000) },
-    { method: "PUT", key: "ready", body: Buffer.alloc(70_000) },
-    { method: "DELETE", key: "ready" },
-  ] as const) {
-    await eventually(nodeClock, `the server accepts ${request.method} /${request.key}`, () => {
+  const bucket = { Bucket: BUCKET, ObjectLockEnabledForBucket: hasObjectLock };
+  const object = { Bucket: BUCKET, Key: "ready" };
+  const upload = { ...object, Body: Buffer.alloc(70_000) };
+  const steps: [string, S3Request<unknown, unknown>["ask"]][] = [
+    ["the bucket", (s3, sending) => s3.createBucket(bucket, sending)],
+    ["an upload", (s3, sending) => s3.putObject(upload, sending)],
+    ["another upload", (s3, sending) => s3.putObject(upload, sending)],
+    ["a deletion", (s3, sending) => s3.deleteObject(object, sending)],
+  ];
+  for (const [name, request] of steps) {
+    await eventually(nodeClock, `the server accepts ${name}`, () => {
       if (!isRunning()) throw new Error("it has ended");
       return server.request(request).catch((thrown: unknown) => assert.fail(messageOf(thrown)));
     });

@@ -1,57 +1,45 @@
+import type { S3 } from "@aws-sdk/client-s3";
 import {
   BucketLocationError,
   checkedLocation,
   type S3Location,
 } from "../../../core/bucket-location.ts";
+import { messageOf } from "../../../core/errors.ts";
 import type { Clock } from "../../clock.ts";
 import { ObjectStoreError } from "../../object-store.ts";
 import { sleep, untilAborted } from "../../waiting.ts";
 import { AwsCredentials } from "./aws-credentials.ts";
-import {
-  bucketAddress,
-  DEFAULT_REGION,
-  type Environment,
-  variable,
-  withEnvironment,
-} from "./aws-environment.ts";
-import { canonicalUrl, signedHeaders, type Texts } from "./aws-signature.ts";
-import { textOf } from "./aws-xml.ts";
-import { HASHED_BYTES_PER_TURN, sha256Of } from "./body-hashes.ts";
+import { DEFAULT_REGION, type Environment, variable, withEnvironment } from "./aws-environment.ts";
 import type { Call } from "./calls.ts";
 import { type Exchange, type S3Answer, S3Connections } from "./s3-connections.ts";
-import { connectionError, refusalError } from "./s3-errors.ts";
+import { connectionError, fieldOf, refusalError } from "./s3-errors.ts";
+import { newSdk, type SendOptions, type Signing } from "./s3-sdk.ts";
 
 export const ATTEMPTS_MAX = 4;
 const FIRST_PAUSE_MS = 100;
 export const ATTEMPT_TIMEOUT_MS = 120_000;
 const CALL_TIMEOUT_MS = 300_000;
-const ERROR_BYTES_MAX = 64 * 1024;
 /** Stores accept signatures whose time is off by less than this. */
 const CLOCK_SKEW_MS_MIN = 4 * 60_000;
 const FORBIDDEN = 403;
-export const RANGE_NOT_SATISFIABLE = 416;
 
-export interface S3Request<T> {
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** With the prefix of the location; empty for the bucket itself. */
-  readonly key: string;
-  readonly query?: Texts;
-  readonly headers?: Texts;
-  readonly body?: Uint8Array;
+export interface S3Request<Output, T> {
+  ask(s3: S3, options: SendOptions): Promise<Output>;
   readonly into?: Buffer | undefined;
   /** The timeout of all attempts together. */
   readonly timeoutMs?: number;
   /** Reads a successful answer. If it throws a retriable error, the request is repeated. */
-  read(answer: S3Answer): T;
+  read(answer: S3Answer, output: Output): T;
 }
 
-/** Signs requests to one bucket, and repeats those that fail for a passing reason. It follows no redirects. */
+/** Sends requests to one bucket through the SDK, and repeats those that fail for a transient reason. It follows no redirects. */
 export class S3Client {
   readonly #location: S3Location;
   readonly #clock: Clock;
   readonly #credentials: AwsCredentials;
   readonly #connections: S3Connections;
   #region: string;
+  #sdk: (Signing & { readonly s3: S3 }) | undefined;
   /** How far the clock of the store is ahead of the local clock. */
   #clockOffsetMs = 0;
 
@@ -63,16 +51,15 @@ export class S3Client {
     this.#region = this.#location.region ?? DEFAULT_REGION;
   }
 
-  async send<T>(call: Omit<Call, "abort">, request: S3Request<T>): Promise<T> {
+  async send<Output, T>(call: Omit<Call, "abort">, request: S3Request<Output, T>): Promise<T> {
     this.#checkEnvironment(call.what);
     const { attemptTimeoutMs = ATTEMPT_TIMEOUT_MS, callTimeoutMs = CALL_TIMEOUT_MS } =
       this.#location;
-    const headers = { ...request.headers, ...(await this.#bodyHeaders(request)) };
     const endMs = this.#clock.monotonicMs() + (request.timeoutMs ?? callTimeoutMs);
     for (let attempt = 1; ; attempt++) {
       try {
         const timeoutMs = Math.min(attemptTimeoutMs, Math.ceil(endMs - this.#clock.monotonicMs()));
-        return request.read(await this.#attempt(call, { ...request, headers }, timeoutMs));
+        return await this.#attempt(call, request, timeoutMs);
       } catch (thrown) {
         call.signal.throwIfAborted();
         const pauseMs = FIRST_PAUSE_MS * 3 ** (attempt - 1) * (0.5 + Math.random());
@@ -100,18 +87,17 @@ export class S3Client {
     }
   }
 
-  /** A large body needs no second hash if it has an MD5 and TLS protects it from tampering. */
-  async #bodyHeaders({ body, headers }: S3Request<unknown>): Promise<Texts> {
-    if (body === undefined) return {};
-    const hasTls = !/^http:/i.test(this.#location.endpoint ?? "");
-    const isUnsigned =
-      hasTls && headers?.["content-md5"] !== undefined && body.length > HASHED_BYTES_PER_TURN;
-    return {
-      "content-length": String(body.length),
-      "x-amz-content-sha256": isUnsigned
-        ? "UNSIGNED-PAYLOAD"
-        : (await sha256Of(body)).toString("hex"),
-    };
+  /** The SDK would keep the first keys that it gets. */
+  #sdkFor({ region, credentials }: Omit<Signing, "nowMs">): S3 {
+    if (this.#sdk?.region !== region || this.#sdk.credentials !== credentials) {
+      const signing = {
+        region,
+        credentials,
+        nowMs: () => this.#clock.nowMs() + this.#clockOffsetMs,
+      };
+      this.#sdk = { ...signing, s3: newSdk(this.#location, signing) };
+    }
+    return this.#sdk.s3;
   }
 
   /** Signs later requests with the time of the store. Returns whether a retry can succeed. */
@@ -122,44 +108,41 @@ export class S3Client {
     return isSkewed;
   }
 
-  async #attempt(
+  async #attempt<Output, T>(
     { what, signal }: Omit<Call, "abort">,
-    request: S3Request<unknown>,
+    request: S3Request<Output, T>,
     timeoutMs: number,
-  ): Promise<S3Answer> {
-    const { method, body, into } = request;
+  ): Promise<T> {
     const credentials = await untilAborted(this.#credentials.current(what), signal);
     const region = this.#region;
     const clockOffsetMs = this.#clockOffsetMs;
-    const url = canonicalUrl(bucketAddress(this.#location, region), request);
-    const headers = await signedHeaders(
-      {
-        method,
-        url,
-        headers: request.headers ?? {},
-        region,
-        nowMs: this.#clock.nowMs() + clockOffsetMs,
-      },
-      credentials,
-    );
-    const answer = await this.#exchange(
-      { what, method, url, headers, body, into, signal },
-      timeoutMs,
-    );
-    const { status } = answer;
-    // S3 sends the status of a POST before it knows the result.
-    const isSuccess = status < 300 && !(method === "POST" && answer.body.includes("</Error>"));
-    if (isSuccess || (status === RANGE_NOT_SATISFIABLE && "range" in headers)) return answer;
-    const xml = answer.body.toString("utf8", 0, ERROR_BYTES_MAX);
-    const error = refusalError(what, { status, xml }, credentials);
+    let answer: S3Answer | undefined;
+    const options: SendOptions = {
+      exchange: async (signed) =>
+        (answer = await this.#exchange({ ...signed, what, into: request.into, signal }, timeoutMs)),
+    };
+    let thrown: unknown;
+    try {
+      const output = await request.ask(this.#sdkFor({ region, credentials }), options);
+      if (answer !== undefined) return request.read(answer, output);
+    } catch (caught) {
+      if (caught instanceof ObjectStoreError) throw caught;
+      thrown = caught;
+    }
+    if (answer === undefined) {
+      throw new ObjectStoreError("invalid", `cannot ${what}: ${messageOf(thrown)}`, {
+        remedy: "Check the name of the bucket, the region and the endpoint.",
+      });
+    }
+    const error = refusalError(what, { status: answer.status, thrown }, credentials);
     // AWS_REGION names the region of the machine, which need not be that of the bucket.
-    const actual = String(answer.headers["x-amz-bucket-region"] ?? textOf(xml, "Region") ?? "");
+    const actual = String(answer.headers["x-amz-bucket-region"] ?? fieldOf(thrown, "Region") ?? "");
     const hasMoved = error.kind === "invalid" && actual !== region && /^[\w-]+$/.test(actual);
     if (hasMoved) this.#region = actual;
     const mayPass =
       hasMoved ||
       this.#correctClock(answer, clockOffsetMs) ||
-      (textOf(xml, "Code") === "ExpiredToken" && this.#credentials.expire());
+      (fieldOf(thrown, "Code") === "ExpiredToken" && this.#credentials.expire());
     throw mayPass
       ? new ObjectStoreError("unavailable", error.message, { remedy: error.remedy ?? "" })
       : error;

@@ -4,7 +4,6 @@ import https from "node:https";
 import type { Writable } from "node:stream";
 import { bufferFor, checkGetSize } from "../../object-store.ts";
 import { untilAborted } from "../../waiting.ts";
-import type { Texts } from "./aws-signature.ts";
 
 /** A request fails if no byte moves for this long. */
 const SILENCE_MS_MAX = 30_000;
@@ -15,12 +14,15 @@ const READ_BUFFER_BYTES = 256 * 1024;
 /** Node's HTTP parser gives each piece of a body a buffer of its own. Other runtimes may not. */
 const PARSER_COPIES = !("bun" in process.versions || "deno" in process.versions);
 
-export interface Exchange {
-  readonly what: string;
+export interface SignedRequest {
   readonly method: string;
   readonly url: URL;
-  readonly headers: Texts;
+  readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array | undefined;
+}
+
+export interface Exchange extends SignedRequest {
+  readonly what: string;
   /** For the body of the answer, if it fits. */
   readonly into: Buffer | undefined;
   readonly signal: AbortSignal;

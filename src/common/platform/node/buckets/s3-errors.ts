@@ -2,7 +2,6 @@
 import type { S3Credentials } from "../../../core/bucket-location.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { missingError, ObjectStoreError, type ObjectStoreErrorKind } from "../../object-store.ts";
-import { textOf } from "./aws-xml.ts";
 
 const DETAIL_LENGTH_MAX = 300;
 const CHECK_ENDPOINT =
@@ -62,18 +61,26 @@ const MEANINGS: readonly (readonly [RegExp, ObjectStoreErrorKind, string])[] = [
   ],
 ];
 
+/** Reads a field of an error's XML. The SDK copies those to its exception. */
+export function fieldOf(thrown: unknown, name: "Code" | "Region"): string | undefined {
+  const value: unknown = thrown instanceof Error ? Reflect.get(thrown, name) : undefined;
+  return typeof value === "string" ? value : undefined;
+}
+
 export function refusalError(
   what: string,
-  answer: { readonly status: number; readonly xml: string },
+  { status, thrown }: { readonly status: number; readonly thrown: unknown },
   credentials: S3Credentials,
 ): ObjectStoreError {
-  const summary = `${answer.status} ${textOf(answer.xml, "Code") ?? ""}`.trim();
+  const code = fieldOf(thrown, "Code");
+  if (status < 300 && code === undefined) return unexpectedAnswerError(what, "is malformed");
+  const summary = `${status} ${code ?? ""}`.trim();
   // The 404 of a proxy, or of a missing bucket, does not prove that an object is gone.
   if (summary === "404 NoSuchKey") return missingError(what);
   const [, kind = "invalid", remedy = CHECK_ENDPOINT] =
     MEANINGS.find(([pattern]) => pattern.test(summary)) ?? [];
-  const explanation = textOf(answer.xml, "Message");
-  let detail = explanation === undefined ? summary : `${summary} (${explanation})`;
+  const hasMessage = code !== undefined && messageOf(thrown) !== "UnknownError";
+  let detail = hasMessage ? `${summary} (${messageOf(thrown)})` : summary;
   for (const secret of [
     credentials.sessionToken,
     credentials.secretAccessKey,
@@ -96,6 +103,12 @@ export function connectionError(what: string, url: URL, cause: unknown): ObjectS
     `cannot ${what}: no complete answer from ${url.origin}: ${reason}`,
     { remedy },
   );
+}
+
+/** The SDK ignores the name of the root element, so it takes a web page for an empty result. */
+export function checkRoot(what: string, body: Buffer, name: string): void {
+  if (!body.toString().trimEnd().endsWith(`</${name}>`))
+    throw unexpectedAnswerError(what, `is not a ${name}`);
 }
 
 /** A success that S3 would not report like this. To believe it could lose a segment, or hide the objects of a bucket. */

@@ -1,4 +1,5 @@
 import { unescape } from "node:querystring";
+import type { ListObjectsV2Output } from "@aws-sdk/client-s3";
 import {
   bucketUrl,
   isArchiveClass,
@@ -20,11 +21,11 @@ import {
   type ObjectStore,
 } from "../../object-store.ts";
 import type { Environment } from "./aws-environment.ts";
-import { elementsOf, textOf } from "./aws-xml.ts";
 import { type Call, Calls } from "./calls.ts";
-import { RANGE_NOT_SATISFIABLE, S3Client } from "./s3-client.ts";
+import { S3Client } from "./s3-client.ts";
 import type { S3Answer } from "./s3-connections.ts";
-import { unexpectedAnswerError } from "./s3-errors.ts";
+import { checkRoot, unexpectedAnswerError } from "./s3-errors.ts";
+import { RANGE_NOT_SATISFIABLE } from "./s3-sdk.ts";
 import { S3Uploads } from "./s3-uploads.ts";
 
 const PARTIAL_CONTENT = 206;
@@ -39,6 +40,7 @@ const OF_WHOLE_FOLDER = "\0";
 export class S3Store implements ObjectStore {
   readonly url: string;
   isVersioned = false;
+  readonly #bucket: string;
   readonly #prefix: string;
   /** What precedes a key in messages. */
   readonly #shown: string;
@@ -48,6 +50,7 @@ export class S3Store implements ObjectStore {
 
   constructor(location: S3Location, env: Environment, clock: Clock) {
     this.url = bucketUrl(location);
+    this.#bucket = location.bucket;
     this.#prefix = location.prefix;
     this.#shown = `s3://${location.bucket}/${location.prefix}`;
     this.#client = new S3Client(location, env, clock);
@@ -68,12 +71,11 @@ export class S3Store implements ObjectStore {
   async get(key: string, options: GetOptions = {}): Promise<Buffer> {
     checkKey(key);
     const { range, into } = options;
+    const Range = range && `bytes=${range.position}-${endOf(range) - 1}`;
+    const input = { Bucket: this.#bucket, Key: this.#prefix + key, Range };
     return this.#calls.run(`read ${this.#shown}${key}`, options, (call) =>
       this.#client.send(call, {
-        method: "GET",
-        key: this.#prefix + key,
-        headers:
-          range === undefined ? {} : { range: `bytes=${range.position}-${endOf(range) - 1}` },
+        ask: (s3, sending) => s3.getObject(input, sending),
         into,
         read: (answer) => bytesOf(call, answer, range),
       }),
@@ -82,13 +84,13 @@ export class S3Store implements ObjectStore {
 
   async delete(key: string, options: CallOptions = {}): Promise<void> {
     checkKey(key);
+    const input = { Bucket: this.#bucket, Key: this.#prefix + key };
     try {
       await this.#calls.run(`delete ${this.#shown}${key}`, options, (call) =>
         this.#client.send(call, {
-          method: "DELETE",
-          key: this.#prefix + key,
-          read: ({ headers }) => {
-            this.isVersioned ||= headers["x-amz-delete-marker"] === "true";
+          ask: (s3, sending) => s3.deleteObject(input, sending),
+          read: (_, { DeleteMarker }) => {
+            this.isVersioned ||= DeleteMarker === true;
           },
         }),
       );
@@ -129,22 +131,20 @@ export class S3Store implements ObjectStore {
     options: ListOptions,
   ): Promise<{ readonly listed: ObjectPage; readonly server: string }> {
     const { page, limit = LIST_PAGE_MAX, shallow = false } = options;
-    const query = {
-      "list-type": "2",
-      "encoding-type": "url",
-      "max-keys": String(Math.min(limit, LIST_PAGE_MAX)),
-      prefix: asked,
-      ...(shallow ? { delimiter: "/" } : {}),
-      ...(page === undefined ? {} : { "continuation-token": page }),
-    };
+    const input = {
+      Bucket: this.#bucket,
+      EncodingType: "url",
+      MaxKeys: Math.min(limit, LIST_PAGE_MAX),
+      Prefix: asked,
+      Delimiter: shallow ? "/" : undefined,
+      ContinuationToken: page,
+    } as const;
     const { objects, folders, next, server } = await this.#client.send(call, {
-      method: "GET",
-      key: "",
-      query,
-      read: ({ body, headers }) => ({
-        ...pageOf(call, body, page),
-        server: String(headers["server"]),
-      }),
+      ask: (s3, sending) => s3.listObjectsV2(input, sending),
+      read: ({ body, headers }, output) => {
+        checkRoot(call.what, body, "ListBucketResult");
+        return { ...pageOf(call, output, page), server: String(headers["server"]) };
+      },
     });
     const relative = (key: string): string => key.slice(this.#prefix.length);
     // Other programs leave keys that no call here accepts, such as those that stand for empty folders.
@@ -160,27 +160,20 @@ export class S3Store implements ObjectStore {
   }
 }
 
-function pageOf({ what }: Call, body: Buffer, page: string | undefined): ObjectPage {
-  const [xml] = elementsOf(body.toString(), "ListBucketResult");
-  if (xml === undefined) throw unexpectedAnswerError(what, "is not a list of objects");
-  const next =
-    textOf(xml, "IsTruncated") === "true"
-      ? (textOf(xml, "NextContinuationToken") ?? "")
-      : undefined;
+function pageOf({ what }: Call, output: ListObjectsV2Output, page: string | undefined): ObjectPage {
+  const next = output.IsTruncated === true ? (output.NextContinuationToken ?? "") : undefined;
   if (next !== undefined && (next === "" || next === page)) {
     throw unexpectedAnswerError(what, "does not lead to the next page");
   }
-  const isEncoded = textOf(xml, "EncodingType") === "url";
+  const isEncoded = output.EncodingType === "url";
   const decoded = (key = ""): string => (isEncoded ? unescape(key.replaceAll("+", " ")) : key);
-  const objects = Array.from(elementsOf(xml, "Contents"), (entry) => ({
-    key: decoded(textOf(entry, "Key")),
-    sizeBytes: Number(textOf(entry, "Size")),
-    modifiedMs: Date.parse(textOf(entry, "LastModified") ?? ""),
-    ...(isArchiveClass(textOf(entry, "StorageClass") ?? "") && { isArchived: true }),
+  const objects = (output.Contents ?? []).map((entry) => ({
+    key: decoded(entry.Key),
+    sizeBytes: Number(entry.Size),
+    modifiedMs: Number(entry.LastModified),
+    ...(isArchiveClass(entry.StorageClass ?? "") && { isArchived: true }),
   }));
-  const folders = Array.from(elementsOf(xml, "CommonPrefixes"), (entry) =>
-    decoded(textOf(entry, "Prefix")),
-  );
+  const folders = (output.CommonPrefixes ?? []).map((entry) => decoded(entry.Prefix));
   return { objects, folders, next };
 }
 

@@ -1,15 +1,13 @@
 import { getFips } from "node:crypto";
+import type { PutObjectOutput, PutObjectRequest, UploadPartRequest } from "@aws-sdk/client-s3";
 import type { S3Location } from "../../../core/bucket-location.ts";
 import { Semaphore } from "../../../core/semaphore.ts";
 import { type ObjectSource, ObjectStoreError, sourceOf } from "../../object-store.ts";
 import { untilAborted } from "../../waiting.ts";
-import type { Texts } from "./aws-signature.ts";
-import { textOf } from "./aws-xml.ts";
 import { hashInTurns } from "./body-hashes.ts";
 import type { Call } from "./calls.ts";
-import type { S3Client, S3Request } from "./s3-client.ts";
-import type { S3Answer } from "./s3-connections.ts";
-import { unexpectedAnswerError } from "./s3-errors.ts";
+import type { S3Client } from "./s3-client.ts";
+import { checkRoot, unexpectedAnswerError } from "./s3-errors.ts";
 
 const MIB = 1024 * 1024;
 const PART_BYTES = 8 * MIB;
@@ -22,7 +20,8 @@ const PARTS_MAX = 10_000;
 const READ_BYTES = MIB;
 const ABORT_TIMEOUT_MS = 2000;
 
-type Target = Pick<S3Request<unknown>, "key" | "query" | "headers">;
+type Target = PutObjectRequest | UploadPartRequest;
+type Upload = Omit<UploadPartRequest, "PartNumber">;
 
 interface Part {
   readonly source: ObjectSource;
@@ -37,39 +36,36 @@ export class S3Uploads {
   readonly #client: S3Client;
   readonly #partBytes: number;
   readonly #checksEtag: boolean;
-  readonly #headers: Texts;
+  readonly #object: Omit<PutObjectRequest, "Key">;
   readonly #memory = new Semaphore(UPLOAD_BUFFER_BYTES_MAX);
   /** Buffers of whole parts. The garbage collector takes them when uploads pause. */
   readonly #spare: WeakRef<Buffer>[] = [];
 
   constructor(
     client: S3Client,
-    { partBytes = PART_BYTES, storageClass, kmsKey, checksEtag = true }: S3Location,
+    { bucket, partBytes = PART_BYTES, storageClass, kmsKey, checksEtag = true }: S3Location,
   ) {
     this.#client = client;
     this.#partBytes = partBytes;
     this.#checksEtag = checksEtag && kmsKey === undefined;
-    this.#headers = {
-      "content-type": "application/octet-stream",
-      ...(storageClass === undefined ? {} : { "x-amz-storage-class": storageClass }),
-      ...(kmsKey === undefined
-        ? {}
-        : {
-            "x-amz-server-side-encryption": "aws:kms",
-            "x-amz-server-side-encryption-aws-kms-key-id": kmsKey,
-          }),
+    this.#object = {
+      Bucket: bucket,
+      ContentType: "application/octet-stream",
+      // Other stores have classes that the SDK does not list.
+      StorageClass: storageClass as PutObjectRequest["StorageClass"],
+      ...(kmsKey !== undefined && { ServerSideEncryption: "aws:kms", SSEKMSKeyId: kmsKey }),
     };
   }
 
   async put(call: Call, key: string, content: Uint8Array | ObjectSource): Promise<void> {
     const source = sourceOf(content);
-    const target = { key, headers: this.#headers };
-    if (source.sizeBytes > this.#partBytes) await this.#putInParts(call, key, source);
+    const target = { ...this.#object, Key: key };
+    if (source.sizeBytes > this.#partBytes) await this.#putInParts(call, target, source);
     else if (content instanceof Uint8Array) await this.#send(call, target, content);
     else await this.#sendPart(call, target, { source, position: 0 });
   }
 
-  async #putInParts(call: Call, key: string, source: ObjectSource): Promise<void> {
+  async #putInParts(call: Call, object: PutObjectRequest, source: ObjectSource): Promise<void> {
     if (source.sizeBytes > PARTS_MAX * this.#partBytes) {
       throw new ObjectStoreError(
         "invalid",
@@ -79,30 +75,29 @@ export class S3Uploads {
         },
       );
     }
-    const uploadId = await this.#post(
-      call,
-      { key, query: { uploads: "" }, headers: this.#headers },
-      { xml: "", wanted: "UploadId" },
-    );
-    const upload = { key, query: { uploadId } };
+    const UploadId = await this.#client.send(call, {
+      ask: (s3, sending) => s3.createMultipartUpload(object, sending),
+      read: (_, output) => {
+        if (output.UploadId === undefined)
+          throw unexpectedAnswerError(call.what, "has no UploadId");
+        return output.UploadId;
+      },
+    });
+    const upload = { Bucket: object.Bucket, Key: object.Key, UploadId };
     try {
       const tags = await this.#sendParts(call, upload, source);
-      const parts = tags.map(
-        (tag, index) => `<Part><PartNumber>${index + 1}</PartNumber><ETag>${tag}</ETag></Part>`,
-      );
-      const xml = `<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${parts.join("")}</CompleteMultipartUpload>`;
-      await this.#post(
-        call,
-        { ...upload, headers: { "content-type": "application/xml" } },
-        { xml, wanted: "CompleteMultipartUploadResult" },
-      );
+      const Parts = tags.map((ETag, index) => ({ ETag, PartNumber: index + 1 }));
+      await this.#client.send(call, {
+        ask: (s3, sending) =>
+          s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } }, sending),
+        read: ({ body }) => checkRoot(call.what, body, "CompleteMultipartUploadResult"),
+      });
     } catch (thrown) {
       // Parts cost money until they are removed. If this fails too, they are left to a lifecycle rule.
       const cleanUp = { what: call.what, signal: new AbortController().signal };
       await this.#client
         .send(cleanUp, {
-          ...upload,
-          method: "DELETE",
+          ask: (s3, sending) => s3.abortMultipartUpload(upload, sending),
           timeoutMs: ABORT_TIMEOUT_MS,
           read: () => undefined,
         })
@@ -112,14 +107,14 @@ export class S3Uploads {
   }
 
   /** Resolves with the ETag of each part. After a failure it waits for the other parts, which may still read the source. */
-  async #sendParts(call: Call, { key, query }: Target, source: ObjectSource): Promise<string[]> {
+  async #sendParts(call: Call, upload: Upload, source: ObjectSource): Promise<string[]> {
     const tags: string[] = [];
     let previous = Promise.resolve();
     let next = 0;
     const sendRest = async (): Promise<void> => {
       while (next * this.#partBytes < source.sizeBytes) {
         const index = next++;
-        const target = { key, query: { ...query, partNumber: String(index + 1) } };
+        const target = { ...upload, PartNumber: index + 1 };
         const read = Promise.withResolvers<void>();
         const part = { source, position: index * this.#partBytes, previous, onRead: read.resolve };
         previous = read.promise;
@@ -167,35 +162,16 @@ export class S3Uploads {
    */
   async #send(call: Call, target: Target, body: Uint8Array): Promise<string> {
     const md5 = getFips() === 1 ? undefined : await hashInTurns("md5", body);
+    const input = { ...target, Body: body, ContentMD5: md5?.toString("base64") };
     return this.#client.send(call, {
-      ...target,
-      method: "PUT",
-      headers: { ...target.headers, ...(md5 && { "content-md5": md5.toString("base64") }) },
-      body,
-      read: ({ headers, body: answered }) => {
-        // The web console of a store answers every request with its page, which has an ETag too.
-        if (headers.etag === undefined || answered.includes("<html"))
+      ask: (s3, sending): Promise<PutObjectOutput> =>
+        "UploadId" in input ? s3.uploadPart(input, sending) : s3.putObject(input, sending),
+      read: (answer, output) => {
+        // The web console of a store answers every request with its page, which has an ETag too. The SDK reports a success.
+        if (output.ETag === undefined || answer.body.includes("<html"))
           throw unexpectedAnswerError(call.what, "does not confirm the upload");
-        if (this.#checksEtag && md5 !== undefined) checkEtag(call, headers, md5);
-        return headers.etag;
-      },
-    });
-  }
-
-  /** Resolves with the element of the answer that is `wanted`. */
-  #post(
-    call: Call,
-    target: Target,
-    { xml, wanted }: { readonly xml: string; readonly wanted: string },
-  ): Promise<string> {
-    return this.#client.send(call, {
-      ...target,
-      method: "POST",
-      body: Buffer.from(xml),
-      read: ({ body }) => {
-        const text = textOf(body.toString(), wanted);
-        if (text === undefined) throw unexpectedAnswerError(call.what, `has no ${wanted}`);
-        return text;
+        if (this.#checksEtag && md5 !== undefined) checkEtag(call, output, md5);
+        return output.ETag;
       },
     });
   }
@@ -212,9 +188,9 @@ async function readPart({ signal }: Call, part: Part, body: Buffer): Promise<voi
 }
 
 /** Detects damage if a gateway drops `Content-MD5`. The ETag of an encrypted object is no MD5. */
-function checkEtag({ what }: Call, headers: S3Answer["headers"], md5: Buffer): void {
-  const [, stored] = /^"?([\da-f]{32})"?$/i.exec(headers.etag ?? "") ?? [];
-  if (stored === undefined || "x-amz-server-side-encryption" in headers) return;
+function checkEtag({ what }: Call, output: PutObjectOutput, md5: Buffer): void {
+  const [, stored] = /^"?([\da-f]{32})"?$/i.exec(output.ETag ?? "") ?? [];
+  if (stored === undefined || output.ServerSideEncryption !== undefined) return;
   if (md5.equals(Buffer.from(stored, "hex"))) return;
   throw new ObjectStoreError(
     "unavailable",
