@@ -27,6 +27,13 @@ export interface Sample {
   readonly sources: Readonly<Record<string, string>>;
 }
 
+interface SampleOptions {
+  readonly size: number | "all";
+  readonly seed: number;
+  /** Whether the mutants that begin in this line take part. */
+  readonly isWanted?: (file: string, line: number) => boolean;
+}
+
 const no = (): boolean => false;
 const nothing = (): void => undefined;
 const instrumenter = new Instrumenter({
@@ -78,10 +85,11 @@ function isDecision({ mutatorName, replacement }: StrykerMutant, original: strin
 /** Draws `size` of the mutants of these files, each with the same chance. `all` takes those of every condition and assignment. */
 export async function drawSample(
   files: readonly string[],
-  { size, seed }: { readonly size: number | "all"; readonly seed: number },
+  { size, seed, isWanted = () => true }: SampleOptions,
 ): Promise<Sample> {
   const texts = new Map(files.map((file) => [file, withSwitches(file, textOf(file)).split("\n")]));
   const all = (await instrument(texts, () => true)).mutants.filter((mutant) => {
+    if (!isWanted(mutant.fileName, mutant.location.start.line + 1)) return false;
     const original = originalOf(mutant, texts);
     if (mutant.status === "Ignored" || /^x=>!?x$|^!x$/.test(original)) return false;
     return size !== "all" || isDecision(mutant, original);

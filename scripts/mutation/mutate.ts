@@ -9,9 +9,8 @@ import { dirname, join, resolve } from "node:path";
 import { pathInClone, readArguments, refuseUsage, wholeNumberOf } from "../lib.ts";
 import { caughtBefore, remember } from "./caught-mutants.ts";
 import { drawSample, type Mutant } from "./mutants.ts";
-import { countedModules, sourceFilesIn } from "./parts.ts";
+import { countedModules, isInPart, partOf, testsIn, type Part } from "./parts.ts";
 import { distanceOf, firstRun, testsFor, Trials, type Verdict } from "./trials.ts";
-import { isAtOrBelow, suiteOf, testFiles } from "../test-runner/suites.ts";
 import { inParallel } from "../test-runner/test-process.ts";
 
 const CAUGHT_PERCENT_MIN = 90;
@@ -23,7 +22,7 @@ Usage
   npm run task -- mutate [PATH]… [options]
 
 Arguments
-  [PATH]…  folders or files in src (default: all that scripts/mutation/parts.ts does not exclude)
+  [PATH]…  folders or files in src, or lines as in FILE:10-25 (default: all that scripts/mutation/parts.ts does not exclude)
 
 Options
       --sample N    try N mutants (default: 400)
@@ -36,6 +35,7 @@ Options
   -j, --jobs N      try N mutants at a time (default: one for each core)
   -h, --help        print this text
 
+The longer tests in test/real-time run only if --tests names them. If one of them hangs, it may leave its servers running.
 The command fails if less than ${CAUGHT_PERCENT_MIN} % are caught.`;
 
 const { positionals, values } = readArguments(USAGE, {
@@ -53,14 +53,18 @@ const seed = wholeNumberOf("--seed", values.seed, USAGE);
 const farCpuMsMax = wholeNumberOf("--seconds", values.seconds, USAGE) * 1000;
 const jobs = wholeNumberOf("--jobs", values.jobs, USAGE);
 
-const parts = positionals.length === 0 ? countedModules() : new Map(positionals.map(namedPart));
-const sourceFiles = [...new Set([...parts.values()].flat())].sort();
+const parts = new Map<string, Part>(
+  positionals.length === 0
+    ? Array.from(countedModules(), ([name, files]) => [name, { files }] as const)
+    : positionals.map(namedPart),
+);
+const sourceFiles = [...new Set(parts.values().flatMap(({ files }) => files))].sort();
 const testPaths = values.tests?.map((path) => pathInClone(resolve(path))) ?? [""];
 
-function namedPart(path: string): [name: string, files: string[]] {
-  const files = sourceFilesIn(pathInClone(resolve(path)));
-  if (files.length === 0) refuseUsage(`there is no source file in ${path}`, USAGE);
-  return [path, files];
+function namedPart(path: string): [name: string, part: Part] {
+  const part = partOf(pathInClone(resolve(path)));
+  if (part.files.length === 0) refuseUsage(`there is no source file in ${path}`, USAGE);
+  return [path, part];
 }
 
 function shown(code: string): string {
@@ -76,7 +80,9 @@ function scoreOf(verdicts: readonly Verdict[]): string {
   return `${String(caught).padStart(4)} of ${String(verdicts.length).padEnd(4)} ${percent.padStart(7)}`;
 }
 
-const { population, mutants, sources } = await drawSample(sourceFiles, { size, seed });
+const isWanted = (file: string, line: number): boolean =>
+  parts.values().some((part) => isInPart(part, file, line));
+const { population, mutants, sources } = await drawSample(sourceFiles, { size, seed, isWanted });
 console.log(
   values.all
     ? `all ${population} mutants of conditions and assignments`
@@ -91,13 +97,7 @@ for (const [file, text] of Object.entries(sources)) {
 
 const isNear = (test: string): boolean =>
   Object.keys(sources).some((source) => distanceOf(test, source) < 2);
-const tests = testFiles().filter(
-  (test) =>
-    (suiteOf(test) === "quick" ||
-      (suiteOf(test) === "ci" && !isAtOrBelow(test, "test/real-time"))) &&
-    testPaths.some((path) => isAtOrBelow(test, path)) &&
-    (!values.near || isNear(test)),
-);
+const tests = testsIn(testPaths).filter((test) => !values.near || isNear(test));
 const passing = await firstRun(tests, { folder, jobs }, (file, reason) =>
   console.log(`${file} is left out, because it fails without a mutant: ${shown(reason)}`),
 );
@@ -125,8 +125,8 @@ await inParallel(
 );
 
 console.log("");
-for (const [name, files] of parts) {
-  const own = [...verdicts].filter(([{ file }]) => files.includes(file));
+for (const [name, part] of parts) {
+  const own = [...verdicts].filter(([{ file, line }]) => isInPart(part, file, line));
   console.log(`${scoreOf(own.map(([, verdict]) => verdict))}  ${name}`);
 }
 const all = [...verdicts.values()];
