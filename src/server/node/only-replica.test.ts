@@ -3,6 +3,7 @@ import {
   deleteRecordsRequest,
   deleteRecordsResponse,
 } from "../../common/protocol/messages/delete-records.ts";
+import { fetchRequest, fetchResponse } from "../../common/protocol/messages/fetch.ts";
 import {
   listOffsetsRequest,
   listOffsetsResponse,
@@ -13,13 +14,14 @@ import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 const node: SimulatedNode = SimulatedNode.forFile();
 
-/** Creates a topic with one record that is acknowledged, and not yet flushed. */
-async function produceUnflushed(name: string): Promise<void> {
-  await node.createTopic(name);
+/** Creates a topic with one record that is acknowledged, and not yet flushed. Resolves with its id. */
+async function produceUnflushed(name: string): Promise<string> {
+  const topicId = await node.createTopic(name);
   const topicData = [{ name, partitionData: [{ index: 0, records: batchOf(1) }] }];
   await node.send(produceRequest, produceResponse, 9, { acks: 1, timeoutMs: 1000, topicData });
   const { log } = node.broker.replicas.partitionOf(name, 0)!;
   assert.deepEqual([log.logEndOffset, log.recoveryPoint, log.highWatermark], [1, 0, 0]);
+  return topicId;
 }
 
 node.test(
@@ -42,3 +44,25 @@ node.test("a record that was just acknowledged with acks=1 can be deleted", asyn
   });
   assert.equal(topics[0]!.partitions[0]!.lowWatermark, 1);
 });
+
+for (const [version, maxWaitMs, minBytes] of [
+  [12, 0, 1],
+  [13, 500, 0],
+] as const) {
+  node.test(
+    `a fetch v${version} that does not wait finds a record that was just acknowledged with acks=1`,
+    async () => {
+      const topic = `fetched-${version}`;
+      const topicId = await produceUnflushed(topic);
+      const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }];
+      const { responses } = await node.send(fetchRequest, fetchResponse, version, {
+        maxWaitMs,
+        minBytes,
+        maxBytes: 1_000,
+        topics: [version < 13 ? { topic, partitions } : { topicId, partitions }],
+      });
+      const { highWatermark, records } = responses[0]!.partitions[0]!;
+      assert.deepEqual([highWatermark, records?.length], [1, batchOf(1).length]);
+    },
+  );
+}

@@ -4,6 +4,7 @@ import { LeaderCopies } from "../../backup/copying/leader-copies.ts";
 import { readObject } from "../../backup/format/framing.ts";
 import { partSchema } from "../../backup/format/schemas.ts";
 import { silentLogger } from "../../../common/logging/logger.ts";
+import { sleep } from "../../../common/platform/waiting.ts";
 import { LogManager } from "../../storage/log-manager.ts";
 import { batchOf, logConfig, NOW_MS, settings } from "../../storage/storage.fixture.ts";
 import type { BackupContext } from "./backup-context.ts";
@@ -142,6 +143,17 @@ for (const [topic, samplingStep] of [
       assert.deepEqual([endOffset, hasLoss, changes], [samplingStep, false, []]);
     }));
 }
+
+test("a point has the records that an only replica has acknowledged before their flush", () =>
+  CoordinatorScene.run(async (scene) => {
+    const leader = new LeaderScene(scene);
+    leader.append(10, false);
+    leader.replica.flushAcknowledged = async () => {
+      await sleep(scene.context.clock, 1_000);
+      leader.log.advanceHighWatermark(1);
+    };
+    assert.equal((await leader.finish()).endOffset, 1);
+  }));
 
 test("a stopped attempt releases the commits, and takes no further sample", () =>
   CoordinatorScene.run(async (scene) => {

@@ -172,8 +172,7 @@ export class LeaderAttempt {
       // Without the previous state, a deletion or a loss under the former leader would go unnoticed.
       if (led.leaderEpoch > 0 && !this.#prepared.has(partitionIdKey(led)))
         throw new BackupInterruptedError("its leader has changed");
-      const flushed = this.#requireLeader(led).flushAcknowledged();
-      if (flushed !== undefined) await flushed;
+      await this.#requireLeader(led).flushAcknowledged();
       sample.cut = await this.#openCut(led);
       if (this.#signal.aborted) sample.cut.release();
     });

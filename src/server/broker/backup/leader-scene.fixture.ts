@@ -27,7 +27,10 @@ export class LeaderScene {
     missingKeys: [],
     timeMs: NOW_MS,
   };
-  readonly replica = { claimLoss: (_sequence: number): boolean => false };
+  readonly replica = {
+    claimLoss: (_sequence: number): boolean => false,
+    flushAcknowledged: (): Promise<void> | undefined => undefined,
+  };
   catalogue: SegmentCatalogue | undefined;
   areCommitsHeld = false;
   readonly #context: BackupContext;
@@ -48,7 +51,6 @@ export class LeaderScene {
       log: this.log,
       isLeader: true,
       leaderEpoch: 0,
-      flushAcknowledged: () => undefined,
     });
     const hold = (): object => {
       this.areCommitsHeld = true;

@@ -106,3 +106,37 @@ test("the flush of a log that is closed, before or after the failure, is not rep
   await after.clock.advance(RETRY_MS);
   assert.deepEqual([after.events, after.held.from], [["failed below Infinity"], 3]);
 });
+
+test("a flush takes over the delayed records, and later ones get a whole delay of their own", async () => {
+  const setting = new Setting();
+  const { clock, held, events } = setting;
+  held.delay(3);
+  await clock.advance(30);
+  held.add(5, setting.begin());
+  assert.equal(held.from, 3);
+  held.delay(7);
+  await setting.end("succeeds");
+  await clock.advance(49);
+  assert.deepEqual([held.from, events], [7, ["flushed"]]);
+  await clock.advance(1);
+  assert.deepEqual([held.from, events], [7, ["flushed", "repeated"]]);
+});
+
+test("records whose flush has failed keep waiting while a later flush is delayed", async () => {
+  const setting = new Setting(3);
+  setting.held.delay(7);
+  await setting.end("fails");
+  assert.equal(setting.held.from, 3);
+  setting.held.beginDelayed();
+  assert.equal(setting.held.from, 3);
+});
+
+test("a reader waits for the last flush, and continues if that fails", async () => {
+  const setting = new Setting(3, 7);
+  let hasEnded = false;
+  void setting.held.ended()!.then(() => (hasEnded = true));
+  await setting.end("succeeds");
+  assert.equal(hasEnded, false);
+  await setting.end("fails");
+  assert.equal(hasEnded, true);
+});

@@ -87,8 +87,9 @@ test("records whose flush was refused can be read when a later one succeeds", as
   host.disk.faults.plan({ operation: "write", path: "leader-epoch", kind: "full" });
   await assert.rejects(world.clock.wait(setting.produce()), /KAFKA_STORAGE_ERROR/);
   assert.equal(partition.highWatermark, 2);
-  assert.equal(await world.clock.wait(setting.produce()), 3);
-  assert.equal(partition.highWatermark, 4);
+  const next = setting.append(ACKS_ALL);
+  await world.clock.advance(500);
+  assert.deepEqual([await setting.answerOf(next), partition.highWatermark], ["NONE", 4]);
 });
 
 test("a flush that was refused is repeated without another append, until there is space", async () => {
@@ -384,4 +385,57 @@ test("a replica with followers does not flush by default, until a reassignment l
   assert.equal(await setting.answerOf(append), "waits");
   assert.equal(await world.clock.wait(append.acknowledged!), ErrorCode.NONE);
   assert.equal(partition.log.recoveryPoint, 1);
+});
+
+/** An only replica with one committed record. From now on, a flush takes less than 15 ms. */
+async function onlyReplica(first: BatchOptions = {}): Promise<Setting> {
+  const setting = new Setting(BY_DEFAULT);
+  await setting.world.clock.wait(setting.produce(first));
+  return setting;
+}
+
+for (const [event, act, committed] of [
+  ["another append with acks=1", (setting) => setting.append(ACKS_LEADER), 1],
+  ["a change of the state", ({ partition }) => partition.update(alone), 1],
+  ["an append with acks=all", (setting) => setting.append(ACKS_ALL), 3],
+  ["a request for its end", ({ partition }) => partition.flushAcknowledged(), 2],
+  ["a stop", ({ partition }) => partition.endWaits(), 2],
+] satisfies [string, (setting: Setting) => unknown, number][]) {
+  test(`${event} ${committed === 1 ? "keeps" : "ends"} the delay of an only replica's flush`, async () => {
+    const setting = await onlyReplica();
+    setting.append(ACKS_LEADER);
+    act(setting);
+    await setting.world.clock.advance(15);
+    assert.equal(setting.partition.highWatermark, committed);
+  });
+}
+
+test("a repeated batch that is committed does not delay the answer to a later one", async () => {
+  const batch = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
+  const setting = await onlyReplica(batch);
+  const later = setting.append(ACKS_ALL);
+  setting.append(ACKS_LEADER, batch);
+  await setting.world.clock.advance(15);
+  assert.equal(await setting.answerOf(later), "NONE");
+});
+
+test("a reader waits for no flush of records that are not acknowledged", async () => {
+  const only = await onlyReplica();
+  only.append(ACKS_LEADER);
+  await only.world.clock.advance(100);
+  only.append(ACKS_ALL);
+  const flushing = new Setting({ flushMessages: 1 });
+  flushing.append(ACKS_LEADER);
+  for (const { partition } of [only, flushing])
+    assert.equal(partition.flushAcknowledged(), undefined);
+});
+
+test("a replica with followers neither flushes nor holds records back after a change of its state", async () => {
+  const setting = new Setting(BY_DEFAULT, leading);
+  const { partition, world } = setting;
+  setting.append(ACKS_LEADER);
+  partition.update({ ...leading, isr: [NODE], partitionEpoch: 11 });
+  assert.equal(partition.highWatermark, 1);
+  await world.clock.advance(500);
+  assert.equal(partition.log.recoveryPoint, 0);
 });
