@@ -1,0 +1,74 @@
+/** How the transaction of a worker commits, and what the worker remembers of one that has failed. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { database, openDatabase, orders } from "./outbox-scene.fixture.ts";
+import {
+  finished,
+  lettersOf,
+  openScene,
+  pay,
+  payments,
+  produce,
+  startInstance,
+} from "./worker-scene.fixture.ts";
+
+await openDatabase();
+
+const ONCE = { group: "billing", until: "end", retry: { attempts: 1, delayMs: 10 } } as const;
+const SETTING = "SELECT current_setting('synchronous_commit') AS value";
+
+for (const [setting, used] of [
+  ["off", "on"],
+  ["local", "on"],
+  ["remote_apply", "remote_apply"],
+]) {
+  test(`with synchronous_commit=${setting}, a claim commits with ${used}, and leaves the session as it is`, async (t) => {
+    await using scene = await openScene();
+    t.after(() => database.exec("RESET synchronous_commit"));
+    await database.exec(`SET synchronous_commit = ${setting}`);
+    const instance = await startInstance(scene);
+    await produce(instance, "a");
+    // A record with a header id is claimed by another statement.
+    await instance.kafka.producer().send(orders, { key: "k", value: "b", headers: { id: "b" } });
+    const worker = instance.outbox.worker(orders, ONCE, (_, { tx }) =>
+      tx.query(`INSERT INTO payments ${SETTING}`),
+    );
+    await finished(scene, worker);
+    assert.deepEqual(await payments(), [used, used]);
+    assert.deepEqual((await database.query(SETTING)).rows, [{ value: setting }]);
+  });
+}
+
+test("a conflict splits a batch, and then each record has its own free retries", async () => {
+  await using scene = await openScene();
+  const instance = await startInstance(scene);
+  await produce(instance, "a", "b");
+  const calls: string[] = [];
+  const worker = instance.outbox.worker(orders, { ...ONCE, batch: true }, (records, { tx }) => {
+    const values = records.map(({ value }) => value).join("");
+    const hasConflict = values !== "b" || !calls.includes("b");
+    calls.push(values);
+    return hasConflict ? tx.query("DO 'BEGIN RAISE serialization_failure; END'") : pay(tx, values);
+  });
+  await finished(scene, worker);
+  assert.deepEqual(calls, ["ab", ...Array<string>(11).fill("a"), "b", "b"]);
+  assert.deepEqual([await payments(), (await lettersOf(scene)).length], [["b"], 1]);
+});
+
+test("the worker's timeout replaces the database's limits, and a wait for a lock ends before it", async () => {
+  await using scene = await openScene();
+  const instance = await startInstance(scene);
+  await produce(instance, "a");
+  const limits = `INSERT INTO payments SELECT name || ' ' || setting FROM pg_settings
+    WHERE name IN ('idle_in_transaction_session_timeout', 'lock_timeout', 'statement_timeout')`;
+  const options = { ...ONCE, timeoutMs: 100_000 };
+  await finished(
+    scene,
+    instance.outbox.worker(orders, options, (_, { tx }) => tx.query(limits)),
+  );
+  assert.deepEqual(await payments(), [
+    "idle_in_transaction_session_timeout 105000",
+    "lock_timeout 90000",
+    "statement_timeout 100000",
+  ]);
+});
