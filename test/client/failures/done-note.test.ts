@@ -45,6 +45,9 @@ test("a note that is malformed or written for another offset does not count", ()
     ),
     ...[1_699, 1_701, "1700"].map((from) => ({ from })),
     ...[1_700, 1_703, "950000"].map((to) => ({ to })),
+    ...[1_699, 1_700].map((to) => ({ to, except: "" })),
+    // Without its last bytes, the second key would count as done.
+    { except: except.slice(0, -4) },
     ...[except.slice(4), `${except}!`, except + except].map((text) => ({ except: text })),
   ];
   const texts = [
@@ -70,6 +73,15 @@ test("a restore lowers the note to the end of the log, and gives it the new topi
   const moved = { ...commit, metadata: metadataIn(commit, "other") };
   assert.deepEqual(doneNoteOf(moved), { ...note, topicId: "other", epoch: -1 });
   assert.deepEqual(failureOfCommit(moved), failure);
+});
+
+test("a note that covers no record is left out, and a restore keeps metadata without a note", () => {
+  assert.equal(withDoneNote(undefined, { ...note, to: note.from }), "");
+  const own = { offset: 7, metadata: "of the program" };
+  assert.deepEqual(
+    [metadataWithin(own, 5), metadataIn(own, "other")],
+    [own.metadata, own.metadata],
+  );
 });
 
 test("the longest note fits the brokers' default limit beside a long failure", () => {

@@ -190,6 +190,25 @@ for (const [name, value, config] of [
   });
 }
 
+test("after a success of its key, a record gets its call however long it has waited", async () => {
+  await using shop = await openShop("");
+  const config = { "retention.ms": 40_000 };
+  await shop.kafka.admin.createTopic({ name: "hooks", partitions: 1, config });
+  const records = [0, 15_000, 0].map((laterMs) => ({
+    key: "x",
+    value: "",
+    timestamp: Math.floor(shop.nowMs()) + laterMs,
+  }));
+  await shop.kafka.producer().sendAll("hooks", records);
+  const done: number[] = [];
+  const options = { group, order: "key", until: "end", retry: { delayMaxMs: 4_000 } } as const;
+  await shop.kafka.worker("hooks", options, ({ offset }) => {
+    if (offset === 0) throw new RetryLater("the endpoint is down");
+    done.push(offset);
+  }).done;
+  assert.deepEqual([await shop.letters(), done], [[0], [1, 2]]);
+});
+
 for (const onOutOfRange of [undefined, "earliest"] as const) {
   test(`waiting records that were deleted ${onOutOfRange ? "are skipped if the program says so" : "end the worker"}`, async () => {
     await using shop = await openShop(ALTERNATING);
