@@ -247,10 +247,10 @@ export class Recovery {
   }
 }
 
-/** Whether the slot has every change that the note lacks. */
-function isContinuous(
+/** Whether the slot has every change that the note lacks. @internal */
+export function isContinuous(
   note: CaptureNote | undefined,
-  slot: Slot | undefined,
+  slot: Pick<Slot, "lsn" | "isLost" | "endLsn"> | undefined,
   publication: string | undefined,
 ): boolean {
   if (note?.lsn === undefined || note.publication !== publication) return false;
