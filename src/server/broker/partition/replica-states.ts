@@ -3,11 +3,11 @@ import type { DamageAdvice } from "../../../common/protocol/damage-advice.ts";
 
 /** What a damaged replica still does. */
 export type DamagedService =
-  /** It serves its sound records. */
+  /** The replica serves its undamaged records. */
   | "serving"
-  /** It serves no clients, but may lead, so that followers can copy its records. */
+  /** The replica serves no clients, but may lead, so that followers can copy its records. */
   | "withdrawn"
-  /** It serves no clients, and another replica is to lead. Its directory is reported as lost. */
+  /** The replica serves no clients, and another replica is to lead. Its directory is reported as lost. */
   | "unelectable";
 
 export interface Damage {
