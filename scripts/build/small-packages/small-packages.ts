@@ -56,10 +56,10 @@ await kafka.close();
 export const dropInPackage: SmallPackage = {
   name: "moldau-kafkajs",
   // Peer ranges and tracers need a version 2. It must rise with each release of Moldau.
-  version: "2.8.0",
+  version: "2.9.0",
   description: "Takes the place of kafkajs, and runs its programs on Moldau's client",
   usage:
-    'In `package.json`, write `"kafkajs": "npm:moldau-kafkajs@^2.8.0"`, and keep your imports.',
+    'In `package.json`, write `"kafkajs": "npm:moldau-kafkajs@^2.9.0"`, and keep your imports.',
   entry: "kafkajs/index.ts",
   subpaths: [],
   optionalPeers: COMMON_PEERS,

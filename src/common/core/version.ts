@@ -1,2 +1,2 @@
 /** The version of Moldau, as in `package.json` (its test compares them). */
-export const moldauVersion = "0.6.0";
+export const moldauVersion = "0.7.0";
