@@ -8,6 +8,7 @@ const LOADED_ON_FIRST_USE = new Set([
   "node:dns/promises",
   "node:os",
   "node:stream/web",
+  "node:zlib",
 ]);
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Divides the modules into files. Most of the time of an import goes into parsing, so the code for producing, for
- * consuming and for administration is loaded only when a program first uses it.
+ * consuming and for each other job is loaded only when a program first uses it.
  */
 import { posix } from "node:path";
 import { compileFunction } from "node:vm";
@@ -19,6 +19,9 @@ export const LATER_PARTS: Readonly<Record<string, RegExp>> = {
   consuming:
     /^src\/libraries\/(?:client|kafkajs)\/(?:consumer|group|reading)\/|^src\/common\/records\/(?:legacy|wide-timestamps)\.ts$/,
   "share-groups": /^src\/libraries\/client\/(?:share|worker\/queue)\//,
+  workers:
+    /^src\/libraries\/client\/(?:worker|retries|failures)\/|^src\/common\/records\/done-note\.ts$/,
+  selection: /^src\/tools\/selection\//,
   administration: /^src\/libraries\/(?:client|kafkajs)\/(?:admin|calls)\//,
 };
 

@@ -1,4 +1,4 @@
-import * as zlib from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { nativeModule } from "../core/native-module.ts";
 import { CompressionError } from "./errors.ts";
 import { checkGzipMembers } from "./gzip.ts";
@@ -54,7 +54,7 @@ export function compress(codec: CompressionCodec, bytes: Buffer, level?: number)
     case "none":
       return bytes;
     case "gzip":
-      return zlib.gzipSync(bytes, { level: level ?? compressionLevels.gzip.default });
+      return gzipSync(bytes, { level: level ?? compressionLevels.gzip.default });
     case "snappy":
       return compressXerial(bytes);
     case "lz4":
@@ -79,7 +79,7 @@ export function decompress(
     case "none":
       return bytes;
     case "gzip":
-      return inflate("gzip", zlib.gunzipSync, bytes, capBytes);
+      return inflate("gzip", gunzipSync, bytes, capBytes);
     case "snappy":
       return decompressSnappy(bytes, capBytes, memory);
     case "lz4":
