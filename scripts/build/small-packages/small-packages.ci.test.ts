@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { run } from "../../lib.ts";
 import { LATER_PARTS } from "./parts.ts";
-import { smallPackages, writeSmallPackage } from "./small-packages.ts";
+import { dropInPackage, smallPackages, writeSmallPackage } from "./small-packages.ts";
 
 const OF_THE_BROKER = /^src\/(?:server|testing)\/|\/node\/disk\.ts$/;
 
@@ -32,7 +32,9 @@ for (const small of smallPackages) {
       fs.readFileSync(join(cwd, "THIRD-PARTY-NOTICES"), "utf8"),
       /== re2js .*\n\n[^=]*Copyright/,
     );
-    const parts = Object.keys(LATER_PARTS).map((part) => `${part}.js`);
+    const parts = Object.keys(LATER_PARTS)
+      .filter((part) => small !== dropInPackage || part !== "selection")
+      .map((part) => `${part}.js`);
     const { code, output } = await run(process.execPath, ["-e", PROGRAM, ...parts], { cwd });
     assert.equal(code, 0, output);
     assert.deepEqual(
