@@ -38,6 +38,7 @@ const COMPONENTS: Readonly<Record<string, readonly Permission[]>> = {
   "`moldau group rerun` and `discard`": letterPermissions({ group: "GROUP", writes: true }, [
     "GROUP-dead",
   ]),
+  "`moldau group rerun`, in addition": [["describe-configs", ["topic:SOURCE"]]],
 };
 
 export function permissionsDocument(): string {

@@ -124,7 +124,7 @@ test("a command for an administrator has the address, and not the refused login"
 });
 
 for (const order of ["partition", "none"] as const) {
-  test(`one grant is enough for the dead letters of a worker with the order ${order}`, async (t) => {
+  test(`the dead letters of a worker with the order ${order} need one grant, and their rerun one for the source`, async (t) => {
     const { features, follow, admin, bob } = await start(t);
     const { kafka } = features;
     for (const [group, deadLetter] of [
@@ -153,7 +153,10 @@ for (const order of ["partition", "none"] as const) {
     const all = `${groups} read,write,describe-configs topic:billing-dead write txn:moldau-dead-letters-billing`;
     assert.equal(await grantsFor("group failures billing"), `${groups} read topic:billing-dead`);
     await admin.ok("acl create bob describe group:billing");
-    assert.equal(await grantsFor("group rerun billing --all"), all);
+    assert.equal(
+      await grantsFor("group rerun billing --all"),
+      `${all}; describe-configs topic:billing`,
+    );
     await eventually(kafka.cluster.platform.clock, "the next letter", async () =>
       (await kafka.admin.deadLetters({ group: "billing" })).causes.find(({ dead }) => dead > 0),
     );
@@ -163,7 +166,7 @@ for (const order of ["partition", "none"] as const) {
     assert.match((await bob.run("group failures mail")).stderr, /fix: name .* with --topic/);
     assert.match(
       await grantsFor("group rerun mail --all --topic lost"),
-      /^[^;]* topic:lost [^;]*$/,
+      /^[^;]* topic:lost [^;]*; describe-configs topic:mail$/,
     );
   });
 }

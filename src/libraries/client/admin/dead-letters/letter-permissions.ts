@@ -54,7 +54,7 @@ export async function withLetterAccess<T>(
     if (!(thrown instanceof AuthorizationError)) throw thrown;
     if (thrown.code !== "TOPIC_AUTHORIZATION_FAILED" || topics.includes(thrown.context.topic ?? ""))
       throw withGrant(thrown, letterPermissions(access, topics));
-    // A compacted source topic is read too, and its refusal names it.
+    // A rerun also checks the source topics, and their refusals name them.
     if (thrown.context.topic !== undefined) throw thrown;
     const { message, code, errorCode, context } = thrown;
     const remedy =

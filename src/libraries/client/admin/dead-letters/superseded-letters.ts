@@ -1,9 +1,12 @@
 import { topicPartitionName } from "../../../../common/core/topic-partition.ts";
 import type { CallOptions, Cluster } from "../../cluster/cluster.ts";
 import { readRanges, type OffsetRange } from "../../consumer/read-ranges.ts";
-import { isKafkaError } from "../../errors/errors.ts";
-import { settingsOf } from "../../calls/topic-retention.ts";
+import { AuthorizationError, kafkaError } from "../../errors/errors.ts";
+import { describeConfigs } from "../../calls/configs.ts";
 import type { OpenEntry } from "./letter-scan.ts";
+
+/** A letter can outlast its source topic. */
+const NO_SUCH_TOPIC = ["UNKNOWN_TOPIC_OR_PARTITION", "INVALID_TOPIC_EXCEPTION"];
 
 /** The keys of the letters of a source partition, each with its newest offset there. */
 interface Keys extends OffsetRange {
@@ -11,8 +14,8 @@ interface Keys extends OffsetRange {
 }
 
 /**
- * **A rerun does not put an old state over a newer one.** In a compacted topic, the newest record of a key is its state. A topic whose
- * settings the user may not read counts as not compacted, which is Kafka's default.
+ * **A rerun does not put an old state over a newer one.** In a compacted topic, the newest record of a key is its state. The rerun
+ * is refused if the settings of a source topic cannot be read.
  */
 export class SupersededLetters {
   readonly #cluster: Cluster;
@@ -45,11 +48,7 @@ export class SupersededLetters {
 
   async #keysOf(topic: string): Promise<Map<string, Keys>> {
     const all = new Map<string, Keys>();
-    const settings = await settingsOf(this.#cluster, topic, this.#call).catch((thrown: unknown) => {
-      // A letter can outlast its source topic.
-      if (!isKafkaError(thrown) || thrown.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw thrown;
-    });
-    if (settings?.get("cleanup.policy")?.includes("compact") !== true) return all;
+    if (!(await isCompacted(this.#cluster, topic, this.#call))) return all;
     for await (const entries of this.#scan()) {
       for (const { record, letter } of entries) {
         if (
@@ -84,6 +83,20 @@ export class SupersededLetters {
     }
     return all;
   }
+}
+
+async function isCompacted(cluster: Cluster, topic: string, call: CallOptions): Promise<boolean> {
+  const [found] = await describeConfigs(cluster, [{ type: "topic", name: topic }], call);
+  const { value = [], error } = found!;
+  if (error instanceof AuthorizationError) {
+    const { code, errorCode, context, remedy } = error;
+    const message = `a rerun could overwrite newer records if ${topic} is compacted, and this user may not read its settings`;
+    const otherwise =
+      "Otherwise name each dead letter with --record, which runs it without this check.";
+    throw kafkaError(message, { code, errorCode, context, remedy: `${remedy}\n${otherwise}` });
+  }
+  if (error !== undefined && !NO_SUCH_TOPIC.includes(error.code)) throw error;
+  return value.some((one) => one.name === "cleanup.policy" && one.value?.includes("compact"));
 }
 
 function textOf(key: Buffer | null): string {
