@@ -154,7 +154,8 @@ test("a change that stops writes says so, and the remedy lets them continue", as
   await machines.ok("topic create single --assign 1");
   for (let batch = 0; batch < 4; batch++)
     await machines.ok("produce single", { input: "x".repeat(600_000) });
-  const paused = /acks=all to single are refused during the copy.*min.insync.replicas=1/;
+  const paused =
+    /acks=all to single are refused during the copy.*topic alter single -c min.insync.replicas=1/;
   const move = "topic move single --to 2";
   for (const line of [move, "topic alter single --replicas 3", "broker remove 1"])
     assert.match(await planOf(line), paused, line);

@@ -266,8 +266,11 @@ story("the rate of a move outlives neither its topic nor its broker", async (sce
   await model.create("orders", { records: [12], replicas: [[1]] });
   await run(site, "topic move orders --to 2 --throttle 1KiB --no-wait");
   await model.delete("orders");
-  assert.ok((await run(site, "cluster cancel")).text.includes(ownRate));
-  await run(site, `${ownRate}900000`);
+  const remedy = /moldau (config set \S+ \S+ \S+)/.exec(
+    (await run(site, "cluster cancel")).text,
+  )?.[1];
+  assert.equal(remedy, `${ownRate}1024`);
+  await run(site, remedy);
   assert.doesNotMatch((await run(site, "cluster health --no-strict")).text, /moves-left/);
 });
 

@@ -40,11 +40,12 @@ function leftoverThrottles(observed: Observation): HealthProblem[] {
     problems.push({ severity: "warning", title, why, remedy });
   }
   for (const { brokerId, setting } of unclaimedRates(state, "move-over-operator")) {
+    const rate = Number(state.rates.get(brokerId)?.get(setting));
     problems.push({
       severity: "warning",
       title: `The throttle of a move has replaced your ${setting} on broker ${brokerId}`,
       why: "Your value is unknown, because the topic was deleted or the broker was removed during the move.",
-      remedy: `Set it again: moldau config set broker ${brokerId} ${setting}=BYTES`,
+      remedy: `Keep the move's rate with this command, or put your own in its place: moldau config set broker ${brokerId} ${setting}=${rate}`,
     });
   }
   const limited = brokersWith("operator");

@@ -21,6 +21,6 @@ export function pausedWriteNotes(observed: Observation, steps: readonly Partitio
     topicsByReplicas,
     ([replicas, topics]) =>
       `Writes with acks=all to ${named([...topics])} are refused during the copy, because there are fewer replicas than min.insync.replicas. ` +
-      `To keep writing, lower that setting until the move has ended: moldau topic alter TOPIC -c min.insync.replicas=${replicas}`,
+      `To keep writing, lower that setting until the move has ended: moldau topic alter ${[...topics].join(" ")} -c min.insync.replicas=${replicas}`,
   );
 }
