@@ -204,7 +204,7 @@ const ROWS: readonly Row[] = [
   },
   {
     name: "a group that was shown to skip nothing stays if it has a lag now",
-    frontEnds: DELETE_GROUP,
+    frontEnds: [...DELETE_GROUP, "group delete-offsets billing orders"],
     before: commit(10),
     meanwhile: write,
     then: /showed no loss of records/,

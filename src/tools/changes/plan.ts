@@ -94,7 +94,8 @@ export interface Plan<C extends Change = Change, Value = unknown> {
   readonly empty?: string;
 }
 
-export type Shown = Pick<Plan, "changes" | "warnings" | "losingTopics" | "topicIds">;
+export type Losses = Pick<Plan, "warnings" | "losingTopics">;
+export type Shown = Losses & Pick<Plan, "changes" | "topicIds">;
 
 export interface PlanOptions {
   /** The time limit of each request that the change needs. */

@@ -6,13 +6,14 @@ import { withoutDeadLetterTopics } from "../../../libraries/client/calls/letter-
 import { ownerOfRerunGroup } from "../../../libraries/client/failures/rerun-group.ts";
 import type { CallOptions, Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { kafkaError } from "../../../libraries/client/errors/errors.ts";
+import { pushAll } from "../../../common/core/lists.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName } from "../../../common/core/topic-partition.ts";
 import { captureReportOf } from "../../admin/capture-health.ts";
 import { difference, openChanges, ownSubject, UNCHANGED, type Plan } from "../plan.ts";
 import { internalTopicsOfGroup, withInternalTopics } from "./internal-topics.ts";
 import {
-  deletionWarnings,
+  deletionLosses,
   memberWarnings,
   programNames,
   returningOffsetsWarning,
@@ -48,6 +49,7 @@ export async function planGroupDeletion(
   ]);
   const kept = await keptOwners(cluster, names, call);
   const topics = new Map<string, readonly string[]>();
+  const losingTopics: string[] = [];
   const changes = groups.map((group): GroupChange => {
     const { name, description, positions } = group;
     const change = { kind: "group", name, group: name, action: "delete" } as const;
@@ -56,9 +58,8 @@ export async function planGroupDeletion(
     if (error !== undefined)
       return { ...change, differences: [], settled: { result: "failed", error } };
     if (deletesInternalTopics) topics.set(name, internalTopicsOfGroup(group));
-    const effects = programs.has(name)
-      ? [returningOffsetsWarning(name)]
-      : deletionWarnings(group, withoutDeadLetterTopics(positions), logOf);
+    const lost = deletionLosses(group, withoutDeadLetterTopics(positions), logOf);
+    pushAll(losingTopics, lost.losingTopics ?? []);
     return {
       ...change,
       basis: Object.fromEntries(
@@ -72,7 +73,7 @@ export async function planGroupDeletion(
         difference("members", description?.members.length, null),
       ],
       warnings: [
-        ...effects,
+        ...(programs.has(name) ? [returningOffsetsWarning(name)] : (lost.warnings ?? [])),
         ...rerunWarnings(name),
         ...captureWarnings(group),
         ...memberWarnings(group),
@@ -83,10 +84,7 @@ export async function planGroupDeletion(
   const plan: Plan<GroupChange> = {
     changes,
     question: `Delete ${countText(deleted.length, "group")} with all committed offsets: ${deleted.join(", ")}?`,
-    losingTopics: groups
-      .flatMap(({ positions }) => withoutDeadLetterTopics(positions))
-      .filter((position) => position.offset < (logOf(position)?.endOffset ?? 0))
-      .map(({ topic }) => topic),
+    losingTopics,
     subjectsOf: ownSubject,
     apply: (open) =>
       deleteGroupsWithReruns(

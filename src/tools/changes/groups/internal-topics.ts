@@ -2,7 +2,7 @@
 import { internalTopicsOf } from "../../../libraries/client/calls/streams-groups.ts";
 import { deleteTopics } from "../../../libraries/client/calls/topics.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
-import { difference, ownSubject, type Outcome, type Plan } from "../plan.ts";
+import { difference, ownSubject, type Losses, type Outcome, type Plan } from "../plan.ts";
 import type { FoundGroup, GroupChange } from "./read-groups.ts";
 import { readTopicLogs, recordsBetween, RecordTally } from "./record-tally.ts";
 
@@ -22,19 +22,24 @@ export function topicDeletions(topics: TopicsByGroup): GroupChange[] {
   );
 }
 
-export async function lostStateWarnings(
+/** Adds the records of the internal topics to what a plan loses. */
+export async function lostState(
   cluster: Cluster,
   topics: TopicsByGroup,
-): Promise<string[]> {
+  { warnings = [], losingTopics }: Losses,
+): Promise<Losses> {
   const logs = await readTopicLogs(cluster, [...topics.values()].flat());
-  return [...topics].flatMap(([group, own]) => {
+  for (const [group, own] of topics) {
     const lost = new RecordTally();
     for (const topic of own) {
       for (const log of logs.get(topic) ?? [undefined])
         lost.add(topic, log && recordsBetween(log, 0, Infinity));
     }
-    return lost.sentence((records) => `The program ${group} will lose its state in ${records}.`);
-  });
+    const about = (records: string) => `The program ${group} will lose its state in ${records}.`;
+    warnings = [...warnings, ...lost.sentence(about)];
+    if (own.length > 0) losingTopics = [...(losingTopics ?? []), ...lost.topics];
+  }
+  return { warnings, losingTopics };
 }
 
 /** Adds the deletion of topics to a plan. A group keeps its topics if one of its own changes fails. */
@@ -48,7 +53,7 @@ export async function withInternalTopics<C extends GroupChange>(
   return {
     ...plan,
     changes: [...plan.changes, ...topicDeletions(topics)],
-    warnings: [...(plan.warnings ?? []), ...(await lostStateWarnings(cluster, topics))],
+    ...(await lostState(cluster, topics, plan)),
     subjectsOf: (change) =>
       isOwn(change) ? (plan.subjectsOf?.(change) ?? []) : ownSubject(change),
     async apply(open) {

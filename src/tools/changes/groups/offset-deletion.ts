@@ -4,8 +4,8 @@ import { deleteShareGroupOffsets } from "../../../libraries/client/calls/share-o
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
-import { difference, type Change, type Plan } from "../plan.ts";
-import { deletionWarnings, programNames, returningOffsetsWarning } from "./offset-warnings.ts";
+import { difference, type Change, type Losses, type Plan } from "../plan.ts";
+import { deletionLosses, programNames, returningOffsetsWarning } from "./offset-warnings.ts";
 import type { FoundGroup, GroupPosition } from "./read-groups.ts";
 import { readLogs } from "./record-tally.ts";
 
@@ -33,7 +33,7 @@ export async function planOffsetDeletion(
       topic,
       partition,
     })),
-    warnings: await assessDeletion(cluster, group, deleted),
+    ...(await assessDeletion(cluster, group, deleted)),
     subjectsOf: ({ topic }) => [{ kind: "group", name, topics: [topic] }],
     question: `Delete ${countText(partitions.length, "committed offset")} of ${name}?`,
     empty: `${name} has no committed offsets there.`,
@@ -54,7 +54,7 @@ export async function planShareOffsetDeletion(
       const differences = [difference("topic", topic, null)];
       return { kind: "offset", name: `${name} ${topic}`, action: "delete", differences, topic };
     }),
-    warnings: await assessDeletion(cluster, group, deleted),
+    ...(await assessDeletion(cluster, group, deleted)),
     subjectsOf: ({ topic }) => [{ kind: "group", name, topics: [topic] }],
     question: `Delete the offsets of ${countText(topics.length, "topic")} in ${name}?`,
     empty: `${name} has no offsets there.`,
@@ -71,8 +71,8 @@ async function assessDeletion(
   cluster: Cluster,
   group: FoundGroup,
   deleted: readonly GroupPosition[],
-): Promise<string[]> {
+): Promise<Losses> {
   if (deleted.length > 0 && (await programNames(cluster)).has(group.name))
-    return [returningOffsetsWarning(group.name)];
-  return deletionWarnings(group, deleted, await readLogs(cluster, deleted));
+    return { warnings: [returningOffsetsWarning(group.name)] };
+  return deletionLosses(group, deleted, await readLogs(cluster, deleted));
 }

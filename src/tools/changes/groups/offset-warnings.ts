@@ -7,6 +7,7 @@ import { possiblePrograms } from "../../../libraries/client/admin/stream-program
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { shellWord } from "../../../common/core/shell-word.ts";
+import type { Losses } from "../plan.ts";
 import { offsetRisks } from "../risks/copy-risks.ts";
 import { orUnknown } from "../../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "../risks/optional-reads.ts";
@@ -59,16 +60,14 @@ export function moveWarnings(
   ];
 }
 
-export function deletionWarnings(
+export function deletionLosses(
   group: FoundGroup,
   deleted: readonly GroupPosition[],
   logOf: LogLookup,
-): string[] {
+): Losses {
   const { name, offsetsError } = group;
-  if (offsetsError !== undefined)
-    return [
-      `The offsets of the group ${name} cannot be read, so the number of its unprocessed records is unknown.`,
-    ];
+  const unknown = `The offsets of the group ${name} cannot be read, so the number of its unprocessed records is unknown.`;
+  if (offsetsError !== undefined) return { warnings: [unknown] };
   const [skipped, repeated] = [new RecordTally(), new RecordTally()];
   for (const position of deleted) {
     const log = logOf(position);
@@ -76,12 +75,13 @@ export function deletionWarnings(
     repeated.add(position.topic, log && processed(log, position));
   }
   const condition = `If the group ${name} starts again with ${isShareGroup(group) ? "share." : ""}auto.offset.reset`;
-  return [
+  const warnings = [
     ...skipped.sentence(
       (records) => `${condition}=latest, it will skip ${records} that it has not processed.`,
     ),
     ...repeated.sentence((records) => `${condition}=earliest, it will process ${records} again.`),
   ];
+  return { warnings, losingTopics: [...skipped.topics] };
 }
 
 export function memberWarnings({ name, description }: FoundGroup): string[] {

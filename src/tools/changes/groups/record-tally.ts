@@ -80,7 +80,7 @@ function acknowledgedAhead(
 }
 
 export class RecordTally {
-  readonly #topics = new Set<string>();
+  readonly topics = new Set<string>();
   #records = 0;
   #isUpperBound = false;
   #isUnknown = false;
@@ -88,7 +88,7 @@ export class RecordTally {
   /** An `undefined` count is unknown, and so is every sum that includes it. */
   add(topic: string, count: Count | undefined): void {
     if (count?.records === 0) return;
-    this.#topics.add(topic);
+    this.topics.add(topic);
     this.#records += count?.records ?? 0;
     this.#isUpperBound ||= count?.isUpperBound === true;
     this.#isUnknown ||= count === undefined;
@@ -96,9 +96,9 @@ export class RecordTally {
 
   /** One sentence about a phrase such as `5 records of orders`, or none if there is no record. */
   sentence(about: (records: string) => string): string[] {
-    if (this.#topics.size === 0) return [];
+    if (this.topics.size === 0) return [];
     const known = `${this.#isUpperBound ? "up to " : ""}${countText(this.#records, "record")}`;
     const records = this.#isUnknown ? "an unknown number of records" : known;
-    return [about(`${records} of ${nameList(this.#topics)}`)];
+    return [about(`${records} of ${nameList(this.topics)}`)];
   }
 }

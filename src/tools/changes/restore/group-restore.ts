@@ -11,10 +11,10 @@ import { valuesOf } from "../../../libraries/client/calls/outcome.ts";
 import { deleteShareGroupOffsets } from "../../../libraries/client/calls/share-offsets.ts";
 import { METADATA_PREFIX } from "../../../libraries/client/admin/stream-programs/rebuild-offsets.ts";
 import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
-import { deletionWarnings, memberWarnings, moveWarnings } from "../groups/offset-warnings.ts";
+import { deletionLosses, memberWarnings, moveWarnings } from "../groups/offset-warnings.ts";
 import { isShareGroup as isShare, readGroup, type FoundGroup } from "../groups/read-groups.ts";
 import { readLogs, type LogLookup } from "../groups/record-tally.ts";
-import { difference, type Plan } from "../plan.ts";
+import { difference, type Losses, type Plan } from "../plan.ts";
 
 /** An offset is null if the group has none. */
 interface RestoredOffset extends TopicPartition {
@@ -47,9 +47,10 @@ export async function planGroupRestore(
       difference(topicPartitionName(topic, partition), before, after),
     ),
   ];
-  const warnings = [...(await countMoves(cluster, present, state)), ...memberWarnings(present)];
+  const warnings = memberWarnings(present);
   return {
     changes: [{ kind: "group", name, action: "restore", differences, loss, warnings }],
+    ...(await countMoves(cluster, present, state)),
     question: `Give ${name} the offsets of recovery point ${choice.point}?`,
     subjectsOf: () => [{ kind: "group", name, topics: offsets.map(({ topic }) => topic) }],
     apply: () => restoreGroup(cluster, state).then(() => [{}]),
@@ -130,7 +131,7 @@ async function countMoves(
   cluster: Cluster,
   present: FoundGroup,
   { offsets, isShareGroup }: SavedState,
-): Promise<string[]> {
+): Promise<Losses> {
   const counted = await readLogs(
     cluster,
     offsets.map((row) => ({ ...row, from: Math.min(row.before ?? 0, row.after ?? 0) })),
@@ -153,7 +154,8 @@ async function countMoves(
   const deleted = offsets.flatMap(({ before, after, ...place }) =>
     before === null || (after ?? -1) >= 0 ? [] : { ...place, offset: before },
   );
-  return [...moveWarnings(present, moves, logOf), ...deletionWarnings(present, deleted, logOf)];
+  const { warnings = [], losingTopics } = deletionLosses(present, deleted, logOf);
+  return { warnings: [...moveWarnings(present, moves, logOf), ...warnings], losingTopics };
 }
 
 function compare(

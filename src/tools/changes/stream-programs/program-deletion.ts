@@ -2,7 +2,7 @@ import type { FoundProgram } from "../../../libraries/client/admin/stream-progra
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { planGroupDeletion, type GroupDeletionPlan } from "../groups/group-deletion.ts";
-import { lostStateWarnings, topicDeletions } from "../groups/internal-topics.ts";
+import { lostState, topicDeletions } from "../groups/internal-topics.ts";
 import type { GroupChange } from "../groups/read-groups.ts";
 import { processed, readLogs, RecordTally } from "../groups/record-tally.ts";
 import { applyPlan, openChanges, ownSubject, type Outcome } from "../plan.ts";
@@ -31,17 +31,13 @@ export async function planProgramDeletion(
     ...topicDeletions(new Map(programs.map((program) => [program.name, topicsOfProgram(program)]))),
   ];
   const names = openChanges({ changes: groups }).map(({ name }) => name);
+  const states = new Map(programs.map(({ name, internalTopics }) => [name, internalTopics]));
+  const restarts = await Promise.all(programs.map((program) => restartWarnings(cluster, program)));
+  const warnings = [...(ofGroups.warnings ?? []), ...restarts.flat()];
   return {
     groups: ofGroups.groups,
     changes: [...groups, ...topics],
-    warnings: [
-      ...(ofGroups.warnings ?? []),
-      ...(await Promise.all(programs.map((program) => restartWarnings(cluster, program)))).flat(),
-      ...(await lostStateWarnings(
-        cluster,
-        new Map(programs.map(({ name, internalTopics }) => [name, internalTopics])),
-      )),
-    ],
+    ...(await lostState(cluster, states, { ...ofGroups, warnings })),
     question: `Delete ${countText(names.length, "group")} with all committed offsets and ${countText(topics.length, "internal topic")}: ${names.join(", ")}?`,
     subjectsOf: ownSubject,
     async apply(open) {

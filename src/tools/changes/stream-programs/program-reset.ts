@@ -19,7 +19,7 @@ import { describeStates } from "./reset-states.ts";
 import { manifestTopicOf } from "../../../libraries/client/admin/stream-programs/program-names.ts";
 import { ownSubject, type Plan } from "../plan.ts";
 import { offsetChange } from "../groups/offset-reset.ts";
-import { lostStateWarnings, topicDeletions } from "../groups/internal-topics.ts";
+import { lostState, topicDeletions } from "../groups/internal-topics.ts";
 import { movedRanges, moveWarnings } from "../groups/offset-warnings.ts";
 import { readLogs } from "../groups/record-tally.ts";
 
@@ -80,10 +80,9 @@ export async function planProgramReset(
       change.kind === "group"
         ? [{ kind: "topic", name: manifestTopicOf(name) }, ...ownSubject(change)]
         : ownSubject(change),
-    warnings: [
-      ...moveWarnings({ name, positions: committed }, moves, logOf),
-      ...(await lostStateWarnings(cluster, new Map([[name, withoutRetired(topics, manifest)]]))),
-    ],
+    ...(await lostState(cluster, new Map([[name, withoutRetired(topics, manifest)]]), {
+      warnings: moveWarnings({ name, positions: committed }, moves, logOf),
+    })),
     question: `Reset ${what} state with ${countText(topics.length, "internal topic")}${states.although}?`,
     countsOffsets: true,
     moves,

@@ -127,9 +127,12 @@ export async function confirmPlan<C extends Change>(
     const now = await plan.replan?.();
     if (now !== undefined) refuseOutdated(plan, now);
     if (now?.losingTopics === undefined) return undefined;
+    // A reset commits the offsets that were shown, and the second plan may have later ones.
+    if (openChanges(now).some(({ kind }) => kind === "offset")) return undefined;
     const recounted = new Set(warningsOf(now)).difference(new Set(warningsOf(plan)));
     await printWarnings(terminal, [...recounted]);
-    for (const change of now.changes) present?.set(keyOf(change), change.differences);
+    for (const change of now.changes)
+      if (change.basis !== undefined) present?.set(keyOf(change), change.differences);
   } else if (plan.isShownFirst === true && forPeople) {
     await write(terminal.stderr, planText(terminal, plan));
   }
