@@ -50,8 +50,16 @@ test("the backup page shows the points and a deleted topic, which its button res
   await hurry(
     dialog.getByLabel("Differences").getByText("The present orders is replaced").waitFor(),
   );
+  await hurry(kafka.producer().send("orders", { value: "after the plan" }));
+  await page.setViewportSize({ ...PHONE, height: 400 });
   await dialog.getByRole("button", { name: "Restore" }).click();
   await hurry(dialog.getByText(/The brokers are restoring/).waitFor());
+  assert.equal(await dialog.locator(".dialog-body").evaluate((body) => body.scrollTop), 0);
+  assert.match(
+    await dialog.getByLabel("Differences").innerText(),
+    /Final count: orders loses (up to )?1 newer record.*moldau -b \S+ topic keep-newer orders/,
+  );
+  await page.setViewportSize(PHONE);
   const [end] = await hurry(
     kafka.admin.listOffsets([{ topic: "orders", partition: 0, at: "latest" }]),
   );

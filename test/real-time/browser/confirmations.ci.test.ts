@@ -88,6 +88,17 @@ test("a reset commits the offsets of its last preview once, and can be undone", 
   assert.equal(await committed(), 4);
 });
 
+test("the dialog for new partitions names the present number, and keeps its warnings apart", async () => {
+  await cluster.kafka.admin.createTopic({ name: "customers", partitions: 2 });
+  await cluster.kafka.producer().send("customers", { key: "ada", value: "London" });
+  await load("#/topics/customers/partitions");
+  await press("Add partitions", page);
+  assert.equal(await dialog().getByLabel("Total partitions (now 2)").inputValue(), "3");
+  const first = await dialog().getByText("keeps its old value").boundingBox();
+  const second = await dialog().getByText("Partitions cannot be removed").boundingBox();
+  assert.ok(second!.y - (first!.y + first!.height) >= 8);
+});
+
 test("a button skips the record at which a group is stuck", async () => {
   const options = { group: "shipping", from: "earliest", deadLetter: false } as const;
   const worker = cluster.kafka.worker("orders", options, ({ offset }) => {

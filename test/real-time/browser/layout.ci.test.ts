@@ -148,6 +148,30 @@ test("lists on a phone have whole names and do not scroll sideways", async () =>
   });
 });
 
+test("a setting's value and its default show 19 digits in one line", async () => {
+  const longMax = "9223372036854775807";
+  const settings = { "max.compaction.lag.ms": "86400000" };
+  await cluster.kafka.admin.alterConfigs({ type: "topic", name: "mails" }, settings);
+  await page.setViewportSize(LAPTOP);
+  await open("#/topics/mails/config");
+  await page.getByText(`default: ${longMax}`).waitFor();
+  for (const size of [LAPTOP, { ...LAPTOP, width: 900 }, PHONE]) {
+    await page.setViewportSize(size);
+    const lines = await page
+      .getByText(longMax)
+      .filter({ visible: true })
+      .evaluateAll((all) =>
+        all.map(({ ownerDocument, lastChild }) => {
+          const digits = ownerDocument.createRange();
+          digits.selectNode(lastChild);
+          return digits.getClientRects().length;
+        }),
+      );
+    assert.deepEqual(new Set(lines), new Set([1]), `at a width of ${size.width}`);
+    assert.deepEqual(await overflowing("html, .table-wrap"), []);
+  }
+});
+
 test("Flow lists the services of the largest and densest sample", async () => {
   const boxes = (kind: string) =>
     Array.from({ length: 40 }, (_, index) => ({

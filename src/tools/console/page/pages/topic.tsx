@@ -452,7 +452,8 @@ function AddPartitions({
       onClose={onClose}
     >
       <Field
-        label="Total partitions"
+        label={`Total partitions (now ${detail.partitionRows.length})`}
+        autofocus
         type="number"
         min={detail.partitionRows.length + 1}
         value={count}

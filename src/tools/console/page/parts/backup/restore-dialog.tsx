@@ -28,9 +28,7 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
     };
   };
   const [request, setRequest] = useState(choose(false));
-  const [started, setStarted] = useState<{ name: string; answer: RestoreAnswer } | undefined>(
-    undefined,
-  );
+  const [started, setStarted] = useState<{ name: string; answer: RestoreAnswer }>();
   const { as: name, replace } = request;
   const plan = useChange(restoreTopic, request, "manual");
   const run = async (): Promise<void> => {
@@ -42,6 +40,8 @@ export function RestoreDialog({ topic, onClose, onStarted }: RestoreDialogProps)
     : { label: "Show the plan", run: plan.preview };
   return (
     <FormDialog
+      // A new dialog shows the result from its first line, also if the plan was scrolled.
+      key={started === undefined}
       title={`Restore ${topic.name}`}
       submit={started ? undefined : next}
       code={plan.code}
@@ -114,7 +114,7 @@ function Differences({ plan }: { plan: RestoreAnswer }): JSX.Element {
       {messages.size === 0 ? <p>The plan has no difference from the saved topic.</p> : null}
       {Array.from(messages, (message) => (
         <div key={message} class="notice warning">
-          {message}
+          {withAddress(message)}
         </div>
       ))}
     </div>

@@ -32,7 +32,7 @@ const words: Readonly<
   },
   move: {
     title: () => "Move partitions",
-    about: "All replicas of the topics move to the chosen nodes.",
+    about: "All replicas of the topic move to the chosen nodes.",
     none: "All replicas are already there.",
   },
 };

@@ -88,7 +88,7 @@ function columnsFor(onEdit: (row: ConfigRow) => void): TableColumn<ConfigRow>[] 
         <>
           <span class={row.isDefault ? "badge" : "badge accent"}>{row.source}</span>
           {row.isDefault || row.defaultValue === null ? null : (
-            <div class="muted small mono" style={{ overflowWrap: "anywhere" }}>
+            <div class="muted small mono">
               default: {valueText(row.defaultValue, row.isSensitive)}
             </div>
           )}
@@ -97,9 +97,10 @@ function columnsFor(onEdit: (row: ConfigRow) => void): TableColumn<ConfigRow>[] 
     },
     {
       title: <span class="visually-hidden">Change</span>,
+      class: "num",
       cell: (row) =>
         row.isReadOnly ? (
-          <span class="muted small num">needs restart</span>
+          <span class="muted small">needs restart</span>
         ) : (
           <Button data-changes kind="small" onClick={() => onEdit(row)}>
             Edit<span class="visually-hidden"> {row.name}</span>

@@ -10,14 +10,10 @@ export function LossNotice({
   const known = losses.filter((loss) => loss !== undefined);
   if (known.length === 0) return null;
   return (
-    <div class="notice error" role="note">
-      <div>
-        {known.map((loss) => (
-          <p key={loss}>
-            <strong>{withAddress(loss)}</strong>
-          </p>
-        ))}
-      </div>
+    <div class="notice error" style={{ gap: "10px" }} role="note">
+      {known.map((loss) => (
+        <strong key={loss}>{withAddress(loss)}</strong>
+      ))}
     </div>
   );
 }
