@@ -12,6 +12,7 @@ import { MoldauError } from "../../../common/core/errors.ts";
 import { type Settings, TOPICS_PER_READ_MAX } from "../risks/optional-reads.ts";
 import { RISKY_SETTINGS, newValue } from "../risks/setting-risks.ts";
 import { type Difference, difference } from "../plan.ts";
+import { originOf } from "../placement/throttles/move-rate.ts";
 
 const HIDDEN = "(hidden)";
 
@@ -66,12 +67,8 @@ export function settingDifferences({
   return configs.flatMap((change) => {
     const { name, value } = change;
     // Only the settings of topics are known to contain no secrets.
-    if (readError !== undefined)
-      return difference(
-        name,
-        "unknown",
-        resource.type === "topic" ? (value ?? "(default)") : HIDDEN,
-      );
+    const shown = resource.type === "topic" ? (value ?? "(default)") : HIDDEN;
+    if (readError !== undefined) return difference(name, "unknown", shown);
     const entry = present.get(name);
     const before = entry?.value ?? null;
     const isOwn = entry?.source === ownSource(resource);
@@ -79,7 +76,10 @@ export function settingDifferences({
       return isOwn ? difference(name, before, valueWithout(entry, resource) ?? "(default)") : [];
     if (entry?.isSensitive === true) return difference(name, HIDDEN, HIDDEN);
     const after = newValue(change, before);
-    return before === after && isOwn ? [] : difference(name, before, after);
+    if (before !== after || !isOwn) return difference(name, before, after);
+    // The broker reports a rate without the leading zeros that mark it as that of a move.
+    const stored = entry.synonyms.find((one) => one.name === name)?.value ?? "";
+    return originOf(stored) === "operator" ? [] : difference(name, stored, after);
   });
 }
 
