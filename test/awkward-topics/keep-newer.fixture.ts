@@ -12,8 +12,9 @@ import {
 /** The command refuses offsets without a partition or beside a time, and `--late` has one answer for both times. */
 function isPossible(question: Question): boolean {
   const { topic, from, until } = question;
-  // The restore refuses the whole topic because of its open transaction.
-  if (!canBeCopied(question) || (topic === "pending" && hasPartition(question))) return false;
+  if (!canBeCopied(question)) return false;
+  // The restore refuses the whole topic because of its open transaction, even if the range lies outside of it.
+  if (topic === "pending" && (hasPartition(question) || until !== undefined)) return false;
   if (hasPart(question, ".offset")) return hasPartition(question) && !hasPart(question, ".minute");
   return topic !== "clocks" || from === undefined || until === undefined;
 }
