@@ -37,18 +37,21 @@ test("a text decodes the same from every encoding, whole or in pieces", async ()
   );
 });
 
-test("invalid bytes and zero bytes are refused with the name of the file", async () => {
+test("invalid bytes and zero bytes are refused with the name of the file and the line", async () => {
   const zeros = "it.txt has zero bytes, so it is not UTF-8 text";
-  for (const [bytes, message] of [
-    [Buffer.from("café au lait", "latin1"), "it.txt is not valid UTF-8"],
+  for (const [bytes, fault, line = 1] of [
+    [Buffer.from("a\n\ncafé au lait\nà", "latin1"), "it.txt is not valid UTF-8", 3],
+    // The second piece begins within a character.
+    [Buffer.concat([Buffer.from("a\nbä\n"), Buffer.of(0xfc)]), "it.txt is not valid UTF-8", 3],
     [Buffer.from("café").subarray(0, -1), "it.txt is not valid UTF-8"],
     [saved("ab", "utf-16le", true).subarray(0, -1), "it.txt is not valid UTF-16LE"],
-    [Buffer.from("a\nb\0"), zeros],
+    [Buffer.from("a\nb\n\nc\0\n"), zeros, 4],
     [saved("a=1\n", "utf-16le", false), zeros],
     [saved("a=1\n", "utf-16be", false), zeros],
     // UTF-32 begins with the mark of UTF-16.
     [Buffer.of(0xff, 0xfe, 0, 0, 65, 0, 0, 0), zeros],
   ] as const) {
+    const message = `line ${line} of ${fault}`;
     const error = { code: "TEXT_UNREADABLE", message, remedy: "Save the file as UTF-8." };
     assert.throws(() => decodeText(bytes, NAME), error);
     await assert.rejects(streamed(bytes, 4), error);

@@ -34,7 +34,11 @@ export interface TextOptions {
 
 /** Decodes a text without its byte order mark. Throws a {@link TextError}. */
 export function decodeText(bytes: Uint8Array, options: TextOptions): string {
-  return checkedText(decoderFor(bytes, options), bytes, { ...options, stream: false });
+  return checkedText(decoderFor(bytes, options), bytes, {
+    ...options,
+    stream: false,
+    firstLine: 1,
+  });
 }
 
 /** Converts the chunks of a text to UTF-8 without a byte order mark. Throws a {@link TextError}. */
@@ -43,28 +47,49 @@ export async function* utf8Chunks(
   options: TextOptions,
 ): AsyncGenerator<Buffer> {
   let decoder: TextDecoder | undefined;
+  let firstLine = 1;
   for await (const piece of source) {
     const chunk = asBuffer(piece);
     decoder ??= decoderFor(chunk, options);
-    yield Buffer.from(checkedText(decoder, chunk, { ...options, stream: true }));
+    const text = checkedText(decoder, chunk, { ...options, stream: true, firstLine });
+    firstLine += newLinesBefore(text, text.length);
+    yield Buffer.from(text);
   }
   // The text must not end within a character.
-  if (decoder !== undefined) checkedText(decoder, undefined, { ...options, stream: false });
+  if (decoder !== undefined)
+    checkedText(decoder, undefined, { ...options, stream: false, firstLine });
+}
+
+interface PieceOptions extends TextOptions {
+  /** More bytes may follow. */
+  readonly stream: boolean;
+  readonly firstLine: number;
 }
 
 function checkedText(
   decoder: TextDecoder,
   bytes: Uint8Array | undefined,
-  { name, remedy, allowsZeros = false, stream }: TextOptions & { readonly stream: boolean },
+  { name, remedy, allowsZeros = false, stream, firstLine }: PieceOptions,
 ): string {
+  const refusal = (fault: string, text: string, end: number): TextError =>
+    new TextError(`line ${firstLine + newLinesBefore(text, end)} of ${name} ${fault}`, remedy);
   let text: string;
   try {
     text = decoder.decode(bytes, { stream });
   } catch {
-    throw new TextError(`${name} is not valid ${decoder.encoding.toUpperCase()}`, remedy);
+    const marked = new TextDecoder(decoder.encoding).decode(bytes, { stream });
+    // The first bytes may be the end of a valid character.
+    const at = marked.search(/(?<=[^\ufffd])\ufffd/);
+    throw refusal(`is not valid ${decoder.encoding.toUpperCase()}`, marked, at);
   }
   if (allowsZeros || !text.includes("\0")) return text;
-  throw new TextError(`${name} has zero bytes, so it is not UTF-8 text`, remedy);
+  throw refusal("has zero bytes, so it is not UTF-8 text", text, text.indexOf("\0"));
+}
+
+function newLinesBefore(text: string, end: number): number {
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0 && at < end; at = text.indexOf("\n", at + 1)) count++;
+  return count;
 }
 
 /** Splits a text into lines, which end with a new line, a carriage return, or both. */

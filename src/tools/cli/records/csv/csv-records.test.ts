@@ -88,8 +88,8 @@ test("ambiguous and malformed input is refused with its line and cause", async (
     ["a,b\n1,2\na,b\n", /line 3 .* repeats the header/],
     ['a,b\n1,"x\n2,y\n', /line 2 .* never closed/],
     ['a,b\n1,5" disk\n', /line 2 .* middle of a cell/],
-    [Buffer.from("a,b\n1,é\n", "latin1"), /^f is not valid UTF-8$/],
-    ["PK\x03\x04\x14\0", /^f has zero bytes/],
+    [Buffer.from("a,b\n1,é\n", "latin1"), /^line 2 of f is not valid UTF-8$/],
+    ["PK\x03\x04\x14\0", /^line 1 of f has zero bytes/],
     ["a,b\n", /no column "ID"/, csv],
     ["a,b\n", /no line 3/, { headerLine: 3 }],
   ];
