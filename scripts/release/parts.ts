@@ -102,13 +102,13 @@ export function partOfTest(file: string): string | undefined {
 
 export type NamedPart = readonly [name: string, part: Part];
 
-/** Most parts wait much of their time, so one alone would leave the cores idle. */
+/** A part in real time often waits, so one alone would leave the cores idle. A part on virtual time uses them all. */
 const PARTS_AT_ONCE = 2;
 
 /** Each phase begins when the one before it has ended. */
 export function phasesOf(all: readonly NamedPart[]): { atOnce: number; members: NamedPart[] }[] {
   return [
-    { atOnce: PARTS_AT_ONCE, members: all.filter(([, part]) => part.isVirtual) },
+    { atOnce: 1, members: all.filter(([, part]) => part.isVirtual) },
     { atOnce: 1, members: all.filter(([, part]) => part.runsAlone) },
     {
       atOnce: PARTS_AT_ONCE,

@@ -69,7 +69,7 @@ test("the parts on virtual time run first, then those that need the machine alon
     phasesOf(all).map(
       ({ atOnce, members }) => `${atOnce}: ${members.map(([name]) => name).join()}`,
     ),
-    ["2: virtual", "1: alone", "2: beside"],
+    ["1: virtual", "1: alone", "2: beside"],
   );
   assert.equal(phasesOf([...parts]).flatMap(({ members }) => members).length, parts.size);
 });
