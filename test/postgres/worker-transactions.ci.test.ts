@@ -1,6 +1,7 @@
 /** How the transaction of a worker commits, and what the worker remembers of one that has failed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sleep } from "../../src/common/platform/waiting.ts";
 import { database, openDatabase, orders } from "./outbox-scene.fixture.ts";
 import {
   finished,
@@ -10,6 +11,7 @@ import {
   payments,
   produce,
   startInstance,
+  type Faults,
 } from "./worker-scene.fixture.ts";
 
 await openDatabase();
@@ -72,3 +74,37 @@ test("the worker's timeout replaces the database's limits, and a wait for a lock
     "statement_timeout 100000",
   ]);
 });
+
+for (const [step, waitMs, calledIn] of [
+  ["claim", 800, 1],
+  ["claim", 1_500, 2],
+  ["begin", 1_500, 2],
+] as const) {
+  test(`a first ${step} that takes ${waitMs} of 1000 ms leaves the function of transaction ${calledIn} its whole timeout`, async () => {
+    await using scene = await openScene();
+    const faults: Faults = {};
+    const instance = await startInstance(scene, faults);
+    let transactions = 0;
+    const calls: number[] = [];
+    const options = { ...ONCE, until: undefined, timeoutMs: 1_000 };
+    const worker = instance.outbox.worker(orders, options, async ({ value }, { tx }) => {
+      calls.push(transactions);
+      await sleep(scene.kit.clock, 800);
+      await pay(tx, value);
+    });
+    await scene.until("the worker is ready", () => worker.status().ready);
+    const wait = (at: typeof step): unknown =>
+      at === step && transactions === 1 && sleep(scene.kit.clock, waitMs);
+    faults.begin = () => (transactions++, wait("begin"));
+    faults.query = (text) => text.includes("WITH claimed") && wait("claim");
+    let commits = 0;
+    faults.committed = () => commits++;
+    await produce(instance, "a");
+    await scene.until(
+      "a commit or a letter",
+      () => commits > 0 || worker.status().deadLetters === 1,
+    );
+    await worker.stop();
+    assert.deepEqual([calls, await payments(), await lettersOf(scene)], [[calledIn], ["a"], []]);
+  });
+}
