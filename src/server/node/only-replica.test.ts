@@ -14,11 +14,15 @@ import { SimulatedNode } from "./simulated-node.fixture.ts";
 
 const node: SimulatedNode = SimulatedNode.forFile();
 
+async function append(name: string): Promise<void> {
+  const topicData = [{ name, partitionData: [{ index: 0, records: batchOf(1) }] }];
+  await node.send(produceRequest, produceResponse, 9, { acks: 1, timeoutMs: 1000, topicData });
+}
+
 /** Creates a topic with one record that is acknowledged, and not yet flushed. Resolves with its id. */
 async function produceUnflushed(name: string): Promise<string> {
   const topicId = await node.createTopic(name);
-  const topicData = [{ name, partitionData: [{ index: 0, records: batchOf(1) }] }];
-  await node.send(produceRequest, produceResponse, 9, { acks: 1, timeoutMs: 1000, topicData });
+  await append(name);
   const { log } = node.broker.replicas.partitionOf(name, 0)!;
   assert.deepEqual([log.logEndOffset, log.recoveryPoint, log.highWatermark], [1, 0, 0]);
   return topicId;
@@ -66,3 +70,25 @@ for (const [version, maxWaitMs, minBytes] of [
     },
   );
 }
+
+node.test("a fetch that waits for a flush stays before the next one of its session", async () => {
+  const topic = "pipelined";
+  await produceUnflushed(topic);
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }];
+  const fetch = (sessionId: number, sessionEpoch: number, maxWaitMs = 0) =>
+    node.send(fetchRequest, fetchResponse, 12, {
+      maxWaitMs,
+      minBytes: 1,
+      maxBytes: 1_000,
+      sessionId,
+      sessionEpoch,
+      topics: [{ topic, partitions }],
+    });
+  const { sessionId } = await fetch(0, 0);
+  await append(topic);
+  const responses = await Promise.all([fetch(sessionId, 1), fetch(sessionId, 2, 500)]);
+  assert.deepEqual(
+    responses.map(({ errorCode }) => errorCode),
+    [0, 0],
+  );
+});
