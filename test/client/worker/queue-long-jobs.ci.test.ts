@@ -118,3 +118,22 @@ test("a long job keeps its lease while its instance drains", async () => {
   await queue.scene.pause(200_000);
   assert.deepEqual([queue.counts.long, await queue.listed()], [1, []]);
 });
+
+for (const [outageMs, outcome, calls] of [
+  [40_000, "succeeds", 1],
+  [100_000, "fails", 2],
+] as const) {
+  test(`a long job whose lease cannot be renewed for ${outageMs} ms has ${calls} calls if it then ${outcome}`, async () => {
+    const end = Promise.withResolvers<void>();
+    await using queue = await openQueue(async (call) => (call > 1 ? undefined : end.promise));
+    const { scene, counts } = queue;
+    scene.broker.faults.answer("Produce", "INVALID_RECORD", { times: Infinity });
+    await scene.pause(outageMs);
+    scene.broker.faults.heal();
+    await scene.pause(40_000);
+    if (outcome === "fails") end.reject(new Error("a bug"));
+    else end.resolve();
+    await scene.pause(80_000);
+    assert.deepEqual([counts.long, await queue.listed()], [calls, []]);
+  });
+}

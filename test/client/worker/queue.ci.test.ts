@@ -18,6 +18,7 @@ import { operationsFor } from "../../../src/tools/changes/input/acl.ts";
 import { runWith } from "../documented-program.fixture.ts";
 import { KitScene, numbers, sorted } from "../kit-scene.fixture.ts";
 import { runCommand } from "./command.fixture.ts";
+import { untilAbort } from "./shop.fixture.ts";
 
 const QUEUE = { group: "jobs", order: "none" } as const;
 const jobs = topic("jobs", { value: json<number>() });
@@ -154,6 +155,46 @@ test("stops during an outage make no job a letter", async () => {
   await using _ = queue.kafka.worker(jobs, QUEUE, ({ value }) => done.push(value));
   await queue.scene.pause(20_000);
   assert.deepEqual([await queue.letters(), sorted(done)], [[], numbers(5)]);
+});
+
+test("a stop releases the job of an aborted call once, and the next stop moves it", async () => {
+  await using queue = await openQueue(1);
+  const { scene, kafka } = queue;
+  let calls = 0;
+  for (const moves of [0, 1]) {
+    const worker = kafka.worker(jobs, QUEUE, (_, { signal }) => (calls++, untilAbort(signal)));
+    await scene.until("the job runs", () => calls > moves);
+    await worker.stop({ drainMs: 0 });
+    assert.equal((await scene.broker.topic("jobs-dead").records()).length, moves);
+  }
+  assert.deepEqual(await queue.letters(), []);
+});
+
+test("reruns that fail again all become letters, also without a success between them", async () => {
+  await using queue = await openQueue(5);
+  const { scene, kafka } = queue;
+  const options = { ...QUEUE, retry: { attempts: 2, delayMs: 10 } };
+  await using worker = kafka.worker(jobs, options, ({ isRerun }) => {
+    throw isRerun ? new Error("a bug") : new Unprocessable("invalid");
+  });
+  await scene.until("the letters", () => worker.status().deadLetters === 5);
+  await kafka.admin.rerunDeadLetters("jobs", { all: true });
+  await scene.pause(10_000);
+  assert.deepEqual(await queue.letters(), numbers(5));
+});
+
+test("a success ends the count of giveUpMax, and lets only earlier jobs become letters", async () => {
+  await using queue = await openQueue(5);
+  const { scene, kafka } = queue;
+  const options = { ...QUEUE, retry: { attempts: 2, delayMs: 500, delayMaxMs: 500, giveUpMax: 1 } };
+  await using _ = kafka.worker(jobs, options, ({ value }) => assert.equal(value, 5));
+  const counts: number[] = [];
+  for (const values of [[], [5], [6, 7, 8]]) {
+    await queue.send(values);
+    await scene.pause(5_000);
+    counts.push((await queue.letters()).length);
+  }
+  assert.deepEqual(counts, [1, 5, 6]);
 });
 
 test("afterMs delays only its job, also across a move and a deployment", async () => {

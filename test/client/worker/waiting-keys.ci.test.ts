@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { queryObjects } from "node:v8";
 import { markedBlock } from "../../../scripts/docs/marked-blocks.ts";
 import {
+  avro,
   RetryLater,
   topic,
   Unprocessable,
@@ -13,7 +14,7 @@ import { batchOf, ConsumerRecord } from "../../../src/libraries/client/reading/c
 import { runWith } from "../documented-program.fixture.ts";
 import { numbers } from "../kit-scene.fixture.ts";
 import { runCommand } from "./command.fixture.ts";
-import { group, openShop, orders } from "./shop.fixture.ts";
+import { group, openShop, orders, refunds } from "./shop.fixture.ts";
 
 type Shop = Awaited<ReturnType<typeof openShop>>;
 
@@ -190,6 +191,34 @@ for (const [name, value, config] of [
   });
 }
 
+test("a failing key keeps waiting without a limit that applies, or without a dead letter topic", async () => {
+  await using shop = await openShop("");
+  const configs = [
+    { "retention.ms": -1 },
+    { "delete.retention.ms": 2_000 },
+    { "cleanup.policy": "compact", "retention.ms": 2_000 },
+    { "cleanup.policy": "compact", "delete.retention.ms": 0 },
+    { "retention.ms": 2_000 },
+  ];
+  for (const [at, config] of configs.entries()) {
+    await shop.kafka.admin.createTopic({ name: `hooks${at}`, partitions: 1, config });
+    await shop.kafka.producer().send(`hooks${at}`, { key: "x", value: "" });
+  }
+  let isDown = true;
+  const work = (): void => {
+    if (isDown) throw new RetryLater("the endpoint is down");
+  };
+  const options = { order: "key", until: "end", retry: { delayMaxMs: 1_000 } } as const;
+  const workers = [
+    shop.kafka.worker(["hooks0", "hooks1", "hooks2", "hooks3"], { ...options, group }, work),
+    shop.kafka.worker("hooks4", { ...options, group: "other", deadLetter: false }, work),
+  ];
+  await shop.scene.pause(8_000);
+  isDown = false;
+  await Promise.all(workers.map(({ done }) => done));
+  assert.deepEqual(await shop.letters(), []);
+});
+
 test("after a success of its key, a record gets its call however long it has waited", async () => {
   await using shop = await openShop("");
   const config = { "retention.ms": 40_000 };
@@ -259,6 +288,30 @@ for (const [onDecodeError, letters] of [
     });
   }
 }
+
+test("a record that is read again waits for the schema registry", async () => {
+  await using shop = await openShop("", { schemaRegistry: true });
+  const registry = shop.broker.schemaRegistry;
+  const id = await registry.register("refunds-value", '"int"');
+  const value = Buffer.from([0, 0, 0, 0, id, 2]);
+  await shop.kafka.producer().sendAll(
+    refunds.name,
+    ["x", "x", "a"].map((key) => ({ key, value })),
+  );
+  const first = openService(shop, {}, refunds as never).start();
+  await shop.scene.pause(6_000);
+  await first.stop();
+  registry.failWith(503);
+  const source = topic(refunds.name, { key: "string", value: avro({ registry: registry.url }) });
+  const { down, done, start } = openService(shop, { until: "end" }, source as never);
+  down.clear();
+  const second = start();
+  await shop.scene.pause(6_000);
+  assert.deepEqual(done, []);
+  await registry.start();
+  await second.done;
+  assert.deepEqual([done, await shop.letters()], [[0, 1], []]);
+});
 
 test("reruns of other keys pass those of a failing key", async () => {
   await using shop = await openShop(ALTERNATING);

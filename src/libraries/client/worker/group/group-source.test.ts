@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { clientError } from "../../errors/errors.ts";
+import { ErrorCode } from "../../../../common/protocol/error-code.ts";
+import { brokerError, clientError } from "../../errors/errors.ts";
 import { FIRST, testConsumer } from "../../consumer/consumer-scene.fixture.ts";
 import { HeldWork, setKeys, startWorker } from "./held-work.fixture.ts";
 
@@ -126,6 +127,30 @@ testConsumer(
     assert.deepEqual([await work.ended, scene.nowMs < 5_000], ["the group has failed", true]);
   },
 );
+
+for (const [order, before, after] of [
+  ["partition", [0], "0112345"],
+  ["key", [0, 2], "0151234"],
+] as const) {
+  testConsumer(
+    `after a transient error, only the unfinished records run again (order ${order})`,
+    async (scene) => {
+      setKeys(scene, "abbbbc");
+      const work = await HeldWork.start(scene, { order, retry: { delayMs: 60_000 } });
+      await work.finish(...before);
+      await work.fail(1);
+      scene.member.listener.onFailed(brokerError(ErrorCode.COORDINATOR_NOT_AVAILABLE, {}));
+      await scene.pass(5_000);
+      assert.equal(scene.logged(/starts again/).length, 1);
+      const calls = work.started.length;
+      for (let call = calls - 1; call < work.started.length; call++) {
+        await work.finish(call);
+        await scene.pass(100);
+      }
+      assert.deepEqual([work.started, await work.commit()], [after, 6]);
+    },
+  );
+}
 
 testConsumer("a stop by the signal commits the finished records in its note", async (scene) => {
   const stop = new AbortController();

@@ -1,16 +1,17 @@
 import { doneNoteOf, type DoneNote } from "../../../../common/records/done-note.ts";
 import { BatchBuilder, buildBatch } from "../../../../common/records/build.ts";
 import { RetryLater } from "../../failures/handler-errors.ts";
-import type { ConsumerScene } from "../../consumer/consumer-scene.fixture.ts";
+import { FIRST, type ConsumerScene } from "../../consumer/consumer-scene.fixture.ts";
+import type { TopicsToRead } from "../../reading/topic-selection.ts";
 import type { WorkerOptions } from "../worker-options.ts";
 import { Worker } from "../worker.ts";
 
-export type Changes = Partial<WorkerOptions>;
+export type Changes = Partial<WorkerOptions> & { readonly source?: TopicsToRead };
 
 /** Starts a worker without a dead letter topic. By default it makes one call at a time in the order of partitions. */
 export function startWorker(
   scene: ConsumerScene,
-  options: Changes,
+  { source = "t", ...options }: Changes,
   work: (given: never) => unknown,
 ): Worker {
   const all = {
@@ -22,7 +23,7 @@ export function startWorker(
   const concurrency = options.order === "key" ? 100 : 1;
   return new Worker(
     scene.cluster,
-    "t",
+    source,
     { ...all, concurrency, ...options },
     work,
     scene.memberships,
@@ -58,6 +59,18 @@ export class HeldWork {
     const work = new HeldWork(scene, options, more);
     await scene.pass();
     return work;
+  }
+
+  /** Starts a worker in a group that has this commit for the first partition. */
+  static async startAt(
+    scene: ConsumerScene,
+    commit: { readonly offset: number; readonly metadata: string | undefined },
+    options: Changes,
+  ): Promise<HeldWork> {
+    const former = await HeldWork.start(scene, {});
+    await former.worker.stop({ drainMs: 0 });
+    scene.member.stored = [{ ...FIRST, leaderEpoch: -1, ...commit }];
+    return await HeldWork.start(scene, options);
   }
 
   /** Ends calls by their numbers, which count from 0 in the order of their start. */

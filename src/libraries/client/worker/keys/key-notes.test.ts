@@ -1,32 +1,8 @@
 /** What the note of a commit says about waiting keys, and what the next owner of the partition makes of it. */
 import assert from "node:assert/strict";
-import { crc32 } from "node:zlib";
-import { withDoneNote, type WaitingKey } from "../../../../common/records/done-note.ts";
-import { FIRST, testConsumer, type ConsumerScene } from "../../consumer/consumer-scene.fixture.ts";
-import { appendKeys, HeldWork, setKeys, type Changes } from "../group/held-work.fixture.ts";
-
-const BY_KEY = { order: "key", retry: { delayMs: 60_000 } } as const;
-
-function waiting(key: string, offset: number, sinceMs = 0): WaitingKey {
-  return { hash: crc32(key), offset, sinceMs };
-}
-
-/** Starts a worker after another one, which has done all records before `to`, except those of the keys. */
-async function takeOver(
-  scene: ConsumerScene,
-  { to, keys }: { readonly to: number; readonly keys: readonly WaitingKey[] },
-  options: Changes = {},
-): Promise<HeldWork> {
-  const former = await HeldWork.start(scene, BY_KEY);
-  await former.worker.stop({ drainMs: 0 });
-  const from = keys[0]!.offset;
-  const note = { topicId: scene.model.topics.get("t")!.id, from, to, epoch: -1, keys };
-  const metadata = withDoneNote(undefined, note);
-  scene.member.stored = [{ ...FIRST, offset: from, leaderEpoch: -1, metadata }];
-  const work = await HeldWork.start(scene, BY_KEY, options);
-  await scene.pass(1_100);
-  return work;
-}
+import { testConsumer } from "../../consumer/consumer-scene.fixture.ts";
+import { appendKeys, HeldWork, setKeys } from "../group/held-work.fixture.ts";
+import { BY_KEY, takeOver, waiting } from "./take-over.fixture.ts";
 
 testConsumer("a note ends after the last record that has begun", async (scene) => {
   setKeys(scene, "abaaaa");
