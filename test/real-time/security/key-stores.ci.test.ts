@@ -85,9 +85,9 @@ async function outcomeOf(settings: Settings): Promise<string> {
   }
 }
 
-/** Kafka on Java 17 refuses these, although their meaning is clear. */
+/** Kafka refuses these, although their meaning is clear. */
 const ONLY_MOLDAU =
-  /authority-first|ed25519.pem|encrypted-(?:aes|traditional)|2des|pbmac1|plain|umlaut|truststore trust-openssl/;
+  /authority-first|ed25519.pem|encrypted-traditional|2des|pbmac1|plain|truststore trust-openssl/;
 const recorded = new Map(rowsOf(KAFKA_FILE, ": ").map(([title, outcome]) => [title, outcome]));
 
 for (const [title, settings] of storeCases) {
