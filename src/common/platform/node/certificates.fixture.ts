@@ -35,6 +35,8 @@ const oid = {
   subjectAltName: "551d11",
   basicConstraints: "551d13",
   keyUsage: "551d0f",
+  subjectKeyId: "551d0e",
+  authorityKeyId: "551d23",
 } as const;
 
 export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
@@ -72,6 +74,8 @@ function pem(label: string, bytes: Buffer): string {
 interface Signer {
   readonly name: string;
   readonly key: KeyObject;
+  /** Python refuses a certificate that does not name the key of its authority. */
+  readonly keyId: Buffer;
 }
 
 function certificate(
@@ -86,8 +90,12 @@ function certificate(
         extension(oid.basicConstraints, true, sequence(der(0x01, Buffer.from([0xff])))),
         // keyCertSign and cRLSign.
         extension(oid.keyUsage, true, der(0x03, Buffer.from([1, 0x06]))),
+        extension(oid.subjectKeyId, false, der(0x04, signer.keyId)),
       ]
-    : [alternativeNames(options.names ?? [options.commonName])];
+    : [
+        alternativeNames(options.names ?? [options.commonName]),
+        extension(oid.authorityKeyId, false, sequence(der(0x80, signer.keyId))),
+      ];
   const algorithm = sequence(objectId(oid.ecdsaWithSha256));
   const toBeSigned = sequence(
     der(0xa0, der(0x02, Buffer.from([2]))),
@@ -109,7 +117,7 @@ function certificate(
 /** Makes an authority with a self-signed certificate. */
 export function makeAuthority(commonName: string): Authority {
   const pair = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const signer: Signer = { name: commonName, key: pair.privateKey };
+  const signer: Signer = { name: commonName, key: pair.privateKey, keyId: randomBytes(20) };
   return {
     cert: certificate({ commonName }, pair.publicKey, signer, true),
     issue(options) {
