@@ -26,16 +26,28 @@ testConsumer("each inherited key that has not failed gets its first call early",
 
 testConsumer("a key that catches up keeps its slot for a second", async (scene) => {
   setKeys(scene, "abcaaa");
+  appendKeys(scene, 0, "a");
   const keys = [waiting("a", 0), waiting("b", 1), waiting("c", 2)];
-  const work = await takeOver(scene, { to: 6, keys }, { concurrency: 2 });
+  const work = await takeOver(scene, { to: 7, keys }, { concurrency: 2 });
   await work.finish(0, 2);
   appendKeys(scene, 0, "d");
   await scene.pass(100);
-  await work.finish(3);
+  await work.finish(3, 4);
+  assert.equal(work.started, "012345");
   await scene.pass(1_000);
-  await work.finish(4, 5);
-  assert.equal(work.started, "0123465");
+  await work.finish(5);
+  assert.equal(work.started, "0123457");
 });
+
+testConsumer(
+  "keys that catch up do not wait for new records while slots are free",
+  async (scene) => {
+    setKeys(scene, "abcdef");
+    const keys = "abcdef".split("").map((key, offset) => waiting(key, offset, 5_000));
+    const work = await takeOver(scene, { to: 6, keys });
+    assert.equal(work.started.length, 6);
+  },
+);
 
 testConsumer(
   "a stop starts no key that waits for its turn, and keeps it in the note",
