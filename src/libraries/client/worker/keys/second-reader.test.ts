@@ -35,6 +35,7 @@ for (const until of [undefined, "end"] as const) {
       const work = await catchUp(scene, { until });
       scene.model.addTopic("t", 2);
       appendKeys(scene, 0, "aaaaaa");
+      await scene.cluster.metadataOf(["t"]);
       await work.finish(0);
       await scene.pass(5_000);
       assert.equal(work.started, "00");
@@ -104,12 +105,12 @@ testConsumer(
 );
 
 testConsumer("the new records of a failing key that is aside stay in the log", async (scene) => {
-  setKeys(scene, "abbbbb");
-  const work = await takeOver(scene, { to: 6, keys: [waiting("a", 0, 5_000)] });
+  setKeys(scene, "bbbbba");
+  const work = await takeOver(scene, { to: 6, keys: [waiting("a", 5, 5_000)] });
   appendKeys(scene, 0, "aa");
   await scene.pass(1_100);
   scene.model.log("t").logStartOffset = 8;
   await work.finish(0);
   assert.match(String(await work.ended), /offset/);
-  assert.equal(work.started, "0");
+  assert.equal(work.started, "5");
 });
