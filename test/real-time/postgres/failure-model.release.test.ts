@@ -19,7 +19,6 @@ import {
 import { postgresForFile } from "./server.fixture.ts";
 
 const folder = await writeDriverPrograms();
-const postgres = await postgresForFile({ settings: { max_connections: "200" } });
 const drivers = [...Object.keys(DRIVERS).filter((name) => name !== "pglite"), "drizzle_postgres"];
 
 for (const [index, driver] of drivers.entries()) {
@@ -29,7 +28,9 @@ for (const [index, driver] of drivers.entries()) {
     (places) =>
       open({ ...places, limit });
 
-  describe(driver, { concurrency: 6 }, () => {
+  describe(driver, { concurrency: 6 }, async () => {
+    // Each episode makes a database. The files of one server for all drivers would take too long to delete.
+    const postgres = await postgresForFile({ settings: { max_connections: "200" } });
     const current = { postgres, open: withLimit((socket) => closeWhenSilent(socket, SILENT_MS)) };
     for (const [number, [name, episode]] of Object.entries(EPISODES).entries())
       test(`judges ${name}`, async () => {

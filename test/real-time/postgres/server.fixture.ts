@@ -3,7 +3,7 @@ import { after } from "node:test";
 import { scratchFolder } from "../../cli/moldau.fixture.ts";
 import { startPostgres, type Postgres, type PostgresOptions } from "../../interop/postgres.ts";
 
-/** Starts a PostgreSQL server that stops after the tests of the file. */
+/** Starts a PostgreSQL server that stops after the tests of the file, or of the suite that calls this. */
 export async function postgresForFile(options?: PostgresOptions): Promise<Postgres> {
   const scratch = scratchFolder();
   const postgres = await startPostgres(join(scratch.path, "postgres.log"), options);
