@@ -1,6 +1,8 @@
 /** How the keys that catch up share the slots with the other keys. */
 import assert from "node:assert/strict";
+import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { testConsumer } from "../../consumer/consumer-scene.fixture.ts";
+import { brokerError } from "../../errors/errors.ts";
 import { appendKeys, setKeys } from "../group/held-work.fixture.ts";
 import { takeOver, waiting } from "./take-over.fixture.ts";
 
@@ -61,3 +63,15 @@ testConsumer(
     assert.deepEqual([work.started, work.note?.to, work.note?.keys], ["0", 6, [keys[1]]]);
   },
 );
+
+testConsumer("a key that waits for its turn runs after a transient error", async (scene) => {
+  setKeys(scene, "abcdef");
+  const keys = [waiting("a", 0), waiting("b", 1, 5_000), waiting("c", 2, 5_000)];
+  const work = await takeOver(scene, { to: 6, keys }, { concurrency: 1 });
+  scene.member.listener.onFailed(brokerError(ErrorCode.COORDINATOR_NOT_AVAILABLE, {}));
+  for (const call of [0, 1, 2]) {
+    await work.finish(call);
+    await scene.pass(5_000);
+  }
+  assert.deepEqual([scene.logged(/starts again/).length, scene.committed], [1, 6]);
+});
