@@ -663,3 +663,18 @@ test("a clean stop trims the preallocated segment that retention has begun in an
   await node.world.clock.wait(node.manager.close({ clean: true }));
   assert.equal(node.host.disk.status(path)?.sizeBytes, 0);
 });
+
+test("logs that flush at the same time stay within the limit of open files", async () => {
+  const node = new Node();
+  node.host.disk.limitOpenFiles(200);
+  await node.open();
+  const config = logConfig();
+  const logs = Array.from({ length: 300 }, (_, partition) =>
+    node.manager.createLog({ topic: "many", partition }, { topicId: TOPIC_ID, config }),
+  );
+  for (const complete of [false, true]) {
+    for (const log of logs) log.appendAsLeader(batchOf(1), 0, client);
+    await node.world.clock.wait(Promise.all(logs.map((log) => log.flush({ complete }))));
+  }
+  assert.deepEqual(new Set(logs.map((log) => log.recoveryPoint)), new Set([2]));
+});

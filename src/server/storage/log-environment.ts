@@ -54,6 +54,8 @@ export interface LogEnvironment {
    */
   readonly syncDirectory: (directory: LogDirectory) => Promise<void>;
   throttleOf(directory: LogDirectory): WriteThrottle;
+  /** Limits the logs that flush at the same time, because each keeps a file open meanwhile. */
+  readonly flushes: Semaphore;
   /** Has one permit, so that the long flushes of rolled segments leave a thread to the syncs of the metadata log. */
   readonly largeFlushes: Semaphore;
   /** The log has `bytes` more that are not flushed. */

@@ -189,6 +189,7 @@ export class LogManager {
       unlinkLater: (directory, paths, delayMs) => this.#removeLater(directory, paths, delayMs),
       syncDirectory: (directory) => this.#syncDirectory(directory),
       throttleOf: (directory) => this.#throttles.get(directory)!,
+      flushes: new Semaphore(fileBudget(platform.disk.openFilesMax()).flushes),
       largeFlushes: new Semaphore(1),
       onUnflushed: (log, bytes) => this.#backgroundFlush.appended(log, bytes),
       truncations: new Semaphore(TRUNCATIONS_MAX),
@@ -324,12 +325,14 @@ export class LogManager {
       folder: this.metadataFolder,
       config: options.config,
     };
-    const { disk } = this.#environment;
+    // Its flushes must not wait behind those of thousands of partitions.
+    const environment = { ...this.#environment, flushes: new Semaphore(1) };
+    const { disk } = environment;
     const exists =
       disk.status(log.folder) !== undefined &&
       disk.list(log.folder).some((name) => name.endsWith(".log"));
     this.#metadataLog = exists
-      ? loadLog(this.#environment, {
+      ? loadLog(environment, {
           ...log,
           wasClosed: false,
           recoveryPoint: undefined,
@@ -341,7 +344,7 @@ export class LogManager {
             this.#inventories.isContinued &&
             this.#cleanShutdowns.get(log.directory)?.wasClean === true,
         })
-      : createLog(this.#environment, log);
+      : createLog(environment, log);
     this.#inventories.writeId();
     return this.#metadataLog;
   }

@@ -1,3 +1,4 @@
+import type { Semaphore } from "../../../common/core/semaphore.ts";
 import type { Clock } from "../../../common/platform/clock.ts";
 import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
 
@@ -9,22 +10,23 @@ import { yieldToEventLoop } from "../../../common/platform/waiting.ts";
 export class GroupCommit {
   readonly #clock: Clock;
   readonly #sync: () => Promise<void>;
+  readonly #turns: Semaphore | undefined;
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
 
-  constructor(clock: Clock, sync: () => Promise<void>) {
+  /** A sync begins when it gets a permit of `turns`. All calls made until then share it. */
+  constructor(clock: Clock, sync: () => Promise<void>, turns?: Semaphore) {
     this.#clock = clock;
     this.#sync = sync;
+    this.#turns = turns;
   }
 
   /** Resolves when a sync is done that began after this call. The caller may ignore a failure. */
   request(): Promise<void> {
     if (this.#next === undefined) {
       const before = this.#running ?? yieldToEventLoop(this.#clock);
-      this.#next = before.then(
-        () => this.#begin(),
-        () => this.#begin(),
-      );
+      const begin = (): Promise<void> => this.#turns?.run(() => this.#begin()) ?? this.#begin();
+      this.#next = before.then(begin, begin);
       this.#next.catch(() => undefined);
     }
     return this.#next;

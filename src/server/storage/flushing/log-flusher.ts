@@ -85,7 +85,7 @@ export class LogFlusher {
     this.#largeFlushes = environment.largeFlushes;
     this.#parts = parts;
     this.#logEndOffset = options.logEndOffset;
-    this.#commit = new GroupCommit(environment.clock, () => this.#sync());
+    this.#commit = new GroupCommit(environment.clock, () => this.#sync(), environment.flushes);
     this.#recoveryPoint = options.recoveryPoint;
     this.#completeTo = options.recoveryPoint;
     this.#requestedTo = options.recoveryPoint;

@@ -54,9 +54,9 @@ export class OpenFiles {
   release(count: number): number {
     let released = 0;
     // The first round removes the marks of recent use, so that the second finds files to close.
-    for (let tries = 2 * this.#open.size; tries > 0 && released < count; tries--) {
-      const { value: file } = this.#open.values().next();
-      if (file === undefined) break;
+    let tries = 2 * this.#open.size;
+    for (const file of this.#open) {
+      if (tries-- === 0 || released === count) break;
       if (file.releaseIfIdle()) {
         released++;
         continue;
