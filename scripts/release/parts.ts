@@ -151,10 +151,19 @@ export const parts: ReadonlyMap<string, Part> = new Map(
       debian: {
         ...CLIENT_PROGRAMS,
         "/usr/sbin/nginx": "nginx",
-        "/usr/sbin/pgbouncer": "pgbouncer",
         prometheus: "prometheus",
       },
       condaForge: { duckdb: "duckdb-cli" },
+    },
+    browser: {
+      about: "the release tests of the console in a browser",
+      tests: ["test/real-time/browser"],
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/nginx": "nginx" },
+    },
+    postgres: {
+      about: "the release tests of the outbox and its worker, with each driver",
+      tests: ["test/real-time/postgres"],
+      debian: { ...CLIENT_PROGRAMS, "/usr/sbin/pgbouncer": "pgbouncer" },
     },
     capture: {
       about:
@@ -243,6 +252,12 @@ export const parts: ReadonlyMap<string, Part> = new Map(
         "a service with an outbox, workers and a stream program under faults of the network; needs root",
       tests: ["test/real-time/bad-network"],
       debian: { ip: "iproute2", nft: "nftables", kcat: "kcat", pg_ctlcluster: "postgresql" },
+    },
+    "blocked-relay": {
+      runsAlone: true,
+      about: "an outbox whose database blocks its relay, with a server for each fault",
+      tests: ["test/real-time/postgres/blocked.release.test.ts"],
+      debian: { pg_ctlcluster: "postgresql" },
     },
     image: {
       about:
