@@ -21,7 +21,7 @@ class SetDelivery implements Delivery {
   readonly signal = this.lost.signal;
   readonly ending = new AbortController();
   readonly waits = this.ending.signal;
-  readonly orderName = undefined;
+  orderName: string | undefined;
   runsAlone = false;
   hasFailed = false;
   wanted = true;
@@ -172,6 +172,19 @@ testConsumer("the call of a lost delivery is aborted, and has no outcome", async
   for (const { lost } of [returning, throwing]) lost.abort();
   assert.equal(run.signals.get("0")!.aborted, true);
   await run.finish("0").fail("1").expect();
+});
+
+testConsumer("a call waits for the call of a lost delivery in its order", async (scene) => {
+  const [lost, again] = [new SetDelivery(0), new SetDelivery(1)];
+  const decoded = Promise.withResolvers<void>();
+  lost.orderName = again.orderName = "key";
+  again.handedOut = decoded.promise;
+  const run = new Run(scene, [lost, again]);
+  await run.expect("call 0");
+  lost.lost.abort();
+  decoded.resolve();
+  await run.expect();
+  await run.finish("0").expect("call 1");
 });
 
 testConsumer("only a retry that may hang is aborted when its wait must end", async (scene) => {
