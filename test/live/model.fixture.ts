@@ -105,6 +105,7 @@ class World {
 
   async step(): Promise<void> {
     const { writer, broker } = this.#scene;
+    await this.#firstRequests();
     const page = this.#pick([...this.#users.keys()]);
     const dice = this.#random.below(100);
     if (dice < 45) await this.#write(this.#random.between(1, 6));
@@ -135,6 +136,7 @@ class World {
 
   /** When writes stop, each page equals the topic. */
   async settle(): Promise<void> {
+    await this.#firstRequests();
     for (const page of this.#users.keys()) page.connection.resume();
     await this.#scene.until("all pages equal the topic", () => {
       for (const [page, user] of this.#users) {
@@ -145,6 +147,13 @@ class World {
       return true;
     });
     this.#throwFault();
+  }
+
+  /** A new watch does not send its request at once. */
+  async #firstRequests(): Promise<void> {
+    await this.#scene.until("each page has a connection", () =>
+      this.#users.keys().every((page) => page.connections.length > 0),
+    );
   }
 
   /** A proxy answers each page once by itself. */
