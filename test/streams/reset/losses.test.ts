@@ -48,3 +48,28 @@ test("the plan, the question and the output of a reset name a state that cannot 
   await deployment.moldau("config set topic clicks cleanup.policy=delete --yes");
   assert.match(await plan("earliest"), /counts.*clicks was compacted/);
 });
+
+test("a reset is refused if it loses a state for a reason that its plan did not show", async () => {
+  await using deployment = await Deployment.open();
+  const { ok } = commandsOf(deployment);
+  const reset = (meanwhile: string, flags = "") =>
+    commandsOf(deployment, { beforeAnswer: () => ok(meanwhile) }).run(
+      `streams reset app --to earliest${flags}`,
+      "y\n",
+    );
+  await deployment.expect(counting(), 1);
+  for (const [meanwhile, flags, reason] of [
+    ["topic empty clicks --yes", "", /out of date: .*counts.*clicks no longer has the records/],
+    [
+      "topic alter clicks -c cleanup.policy=compact --yes",
+      " --step counts",
+      /out of date: .*is compacted/,
+    ],
+  ] as const) {
+    const { code, stderr } = await reset(meanwhile, flags);
+    assert.notEqual(code, 0);
+    assert.match(stderr, reason);
+    assert.match(await ok("topic list --internal"), /app-counts-changelog/);
+  }
+  assert.equal((await reset("produce clicks --key a 1")).code, 0);
+});

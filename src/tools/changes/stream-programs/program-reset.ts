@@ -72,7 +72,7 @@ export async function planProgramReset(
         name,
         action: "reset",
         differences: [],
-        loss: part?.warnings,
+        loss: [...(part?.warnings ?? []), ...states.losses],
         note: states.note,
       },
     ],

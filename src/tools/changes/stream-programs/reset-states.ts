@@ -7,6 +7,7 @@ interface StateReport {
   readonly plan: string;
   /** The end of the question. */
   readonly although: string;
+  readonly losses: readonly string[];
   readonly note: string | undefined;
 }
 
@@ -17,7 +18,7 @@ export function describeStates(
 ): StateReport {
   const changes: Change[] = [];
   const lines: string[] = [];
-  const lost: string[] = [];
+  const lost = new Map<string, string>();
   for (const [name, reasons] of losses) {
     const change = { kind: "state", name, action: "reset", differences: [] } as const;
     if (part?.rebuilt.includes(name) === false) {
@@ -30,7 +31,7 @@ export function describeStates(
       const why = `cannot be rebuilt in full: ${reasons.join("; ")}`;
       changes.push({ ...change, differences: [difference("content", null, why)] });
       lines.push(`delete state ${name}, which ${why}`);
-      lost.push(name);
+      lost.set(name, `The state ${name} ${why}.`);
     }
   }
   for (const name of part?.copied ?? []) lines.push(`run a copy of ${name} for the rebuilt steps`);
@@ -41,11 +42,12 @@ export function describeStates(
         : "repeats the calls of mapAsync or forEach",
     ),
   );
+  const names = [...lost.keys()].join(", ");
   return {
     changes,
     plan: lines.map((line) => `${line}\n`).join(""),
-    although:
-      lost.length === 0 ? "" : `, although the remaining input cannot rebuild ${lost.join(", ")}`,
+    although: names === "" ? "" : `, although the remaining input cannot rebuild ${names}`,
+    losses: [...lost.values()],
     note: effects.size === 0 ? undefined : `the rebuild ${[...effects].join(", and ")}`,
   };
 }
