@@ -1,9 +1,9 @@
-/** The pages name what is wrong with a group, and a field shows what is being typed. */
+/** The pages name what is wrong with a group or a topic, and a field shows what is being typed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { letter, markTopic } from "../../client/dead-letters.fixture.ts";
 import { crashBesideOtherGroup } from "../../console/crash-loop.fixture.ts";
-import { cluster, hurry, open, useConsole } from "./cluster.fixture.ts";
+import { cluster, hurry, load, open, useConsole } from "./cluster.fixture.ts";
 import { page, useBrowser } from "./windows.fixture.ts";
 
 useBrowser({ timezoneId: "Asia/Kolkata" });
@@ -44,4 +44,18 @@ test("times name their zone, and a field of numbers is not rewritten while it ha
   await count.selectText();
   await page.keyboard.type("-3");
   assert.equal(await count.inputValue(), "-3");
+});
+
+test("the commands in the notice of a damaged topic name the cluster", async () => {
+  await hurry(cluster.kafka.admin.createTopic({ name: "prices", partitions: 1 }));
+  await hurry(cluster.kafka.producer().send("prices", { value: "first" }));
+  const { logManager } = cluster.node.state;
+  const log = logManager.logOf({ topic: "prices", partition: 0 })!;
+  log.roll();
+  await hurry(log.flush());
+  logManager.disk.remove(log.segments[0]!.file.path);
+  await hurry(logManager.scrubber.scrubNow());
+  await load("#/topics/prices");
+  const notice = page.getByRole("alert").filter({ hasText: "1 partition is damaged" });
+  assert.match(await hurry(notice.innerText()), /moldau -b \S+ topic delete prices/);
 });

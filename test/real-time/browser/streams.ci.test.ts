@@ -44,6 +44,7 @@ test("a program appears with its topology and figures, also on a phone, and stay
   await cluster.kafka.admin.deleteTopic("shop-counts-changelog");
   await open("#/streams/shop");
   await hurry(page.getByRole("alert").getByText("STATE_LOST").waitFor());
+  assert.match(await page.getByRole("alert").innerText(), /moldau -b \S+ streams reset shop/);
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), PHONE.width);
 });
 

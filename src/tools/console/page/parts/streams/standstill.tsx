@@ -11,6 +11,7 @@ import {
   WAIT_REMEDY,
 } from "../../../../../libraries/client/admin/stream-programs/stream-times.ts";
 import { linkTo } from "../../state/router.ts";
+import { withAddress } from "../code/snippets.ts";
 import { Card } from "../common/page.tsx";
 import { Table } from "../common/table.tsx";
 
@@ -25,7 +26,7 @@ export function FailureNotice({ failure }: { failure: StreamFailure }): JSX.Elem
         <p>
           {code === undefined ? null : <code>{code}</code>} {message}
         </p>
-        {remedy === undefined ? null : <p>{remedy}</p>}
+        {remedy === undefined ? null : <p>{withAddress(remedy)}</p>}
       </div>
     </div>
   );
