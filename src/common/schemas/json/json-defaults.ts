@@ -8,11 +8,14 @@ const DEPTH_MAX = 1000;
 /** Terms that are kept. Messages choose among options, so they could bring ever new combinations. */
 const STEPS_KEPT_MAX = 1_000_000;
 
+type Parse = (json: string) => unknown;
+
 /** Gives the properties that a value lacks the defaults of a reader's schema. */
 export class JsonDefaults {
   readonly #root: JsonNode;
   readonly #patterns = new Map<string, RegExp | undefined>();
-  readonly #defaults = new WeakMap<Term, ReadonlyMap<string, unknown>>();
+  /** The JSON of each default, by the name of its property. */
+  readonly #defaults = new WeakMap<Term, ReadonlyMap<string, string>>();
   #steps = 0;
   #terms = this.#newTerms();
 
@@ -20,10 +23,10 @@ export class JsonDefaults {
     this.#root = root;
   }
 
-  /** Changes the value in place. */
-  fill(value: unknown): void {
+  /** Changes the value in place. `parse` gives a default the form that it would have in a message. */
+  fill(value: unknown, parse: Parse): void {
     if (this.#steps > STEPS_KEPT_MAX) this.#terms = this.#newTerms();
-    this.#fill(value, this.#terms.of(this.#root), 0);
+    this.#fill(value, this.#terms.of(this.#root), 0, parse);
   }
 
   #newTerms(): Terms {
@@ -35,7 +38,7 @@ export class JsonDefaults {
     return new Terms(matches, (steps) => (this.#steps += steps));
   }
 
-  #fill(value: unknown, given: Term, depth: number): void {
+  #fill(value: unknown, given: Term, depth: number, parse: Parse): void {
     if (given.members.length === 0) return;
     if (depth > DEPTH_MAX) {
       throw new SchemaProblem("SCHEMA_MISMATCH", `it is nested deeper than ${DEPTH_MAX} levels`);
@@ -43,16 +46,15 @@ export class JsonDefaults {
     if (Array.isArray(value)) {
       const term = this.#chosen(given, value);
       for (const [index, item] of value.entries()) {
-        if (typeof item === "object") this.#fill(item, term.item(index), depth + 1);
+        if (typeof item === "object") this.#fill(item, term.item(index), depth + 1, parse);
       }
     } else if (isObject(value)) {
       const term = this.#chosen(given, value);
       for (const [name, inner] of Object.entries(value)) {
-        if (typeof inner === "object") this.#fill(inner, term.property(name), depth + 1);
+        if (typeof inner === "object") this.#fill(inner, term.property(name), depth + 1, parse);
       }
-      for (const [name, byDefault] of this.#defaultsOf(term)) {
-        if (Object.hasOwn(value, name)) continue;
-        define(value, name, typeof byDefault === "object" ? structuredClone(byDefault) : byDefault);
+      for (const [name, json] of this.#defaultsOf(term)) {
+        if (!Object.hasOwn(value, name)) define(value, name, parse(json));
       }
     }
   }
@@ -84,12 +86,12 @@ export class JsonDefaults {
     });
   }
 
-  #defaultsOf(term: Term): ReadonlyMap<string, unknown> {
+  #defaultsOf(term: Term): ReadonlyMap<string, string> {
     let defaults = this.#defaults.get(term);
     if (defaults === undefined) {
       const found = [...term.declared].flatMap(([name, schemas]) => {
         const [first] = schemas.flatMap((schema) => defaultOf(schema) ?? []);
-        return first === undefined ? [] : [[name, first.value] as const];
+        return first === undefined ? [] : [[name, JSON.stringify(first.value)] as const];
       });
       this.#defaults.set(term, (defaults = new Map(found)));
     }

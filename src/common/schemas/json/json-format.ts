@@ -32,8 +32,10 @@ export function parseJsonSchema(
   const schema: MessageSchema = {
     schemaType: "JSON",
     decode(bytes, _indexes, reading) {
-      const value = parseMessage(bytes, reading);
-      readerIn(defaults, schema, reading)?.fill(value);
+      const json = utf8Text(bytes);
+      if (json === undefined) throw mismatch("", "it is not UTF-8");
+      const value = parseValue(json, reading);
+      readerIn(defaults, schema, reading)?.fill(value, (one) => parseValue(one, reading));
       return value;
     },
     // The bytes are the JSON.
@@ -77,9 +79,7 @@ function messageText(value: unknown): string | undefined {
   }
 }
 
-function parseMessage(bytes: Buffer, { plainNumbers, bigint = true }: Reading = {}): unknown {
-  const text = utf8Text(bytes);
-  if (text === undefined) throw mismatch("", "it is not UTF-8");
+function parseValue(text: string, { plainNumbers, bigint = true }: Reading = {}): unknown {
   try {
     return plainNumbers ? parseJson(text, bigint ? withBigint : withRawJson) : parseExactJson(text);
   } catch (thrown) {

@@ -58,7 +58,7 @@ export interface Condition {
 /** A schema of any draft, with its references resolved. Nodes may contain themselves. */
 export interface JsonNode {
   readonly id: number;
-  /** The schema as it is written, for its annotations. */
+  /** The schema as it is written, for its annotations. A number that a double would change is a `JSON.rawJSON`. */
   readonly source: JsonObject;
   /** The types that `type` allows. */
   types: number;
@@ -103,11 +103,16 @@ export function newNode(parts: Partial<Omit<JsonNode, "id">> = {}): JsonNode {
 export const ANYTHING = newNode();
 export const NOTHING = newNode({ types: 0 });
 
+/** Rounds a number that has kept its digits. Other values stay as they are. */
+export function asDouble(value: unknown): unknown {
+  return JSON.isRawJSON(value) ? Number(JSON.stringify(value)) : value;
+}
+
 export function typeOfValue(value: unknown): number {
   if (value === null) return TYPE.null;
   if (Array.isArray(value)) return TYPE.array;
   if (typeof value === "bigint") return TYPE.integer;
-  if (JSON.isRawJSON(value)) return typeOfValue(Number(JSON.stringify(value)));
+  if (JSON.isRawJSON(value)) return typeOfValue(asDouble(value));
   if (typeof value === "number") return Number.isInteger(value) ? TYPE.integer : TYPE.fraction;
   return TYPE_BITS.get(typeof value) ?? 0;
 }

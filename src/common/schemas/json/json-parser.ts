@@ -1,4 +1,5 @@
 import { messageOf } from "../../core/errors.ts";
+import { hasLongNumber, parseWithNumbers } from "../../core/exact-json.ts";
 import { isObject, type JsonObject } from "../json-text.ts";
 import type { ReferencedSchema } from "../schema-format.ts";
 import { SchemaProblem, shortText } from "../schema-problem.ts";
@@ -6,6 +7,7 @@ import { schemaPattern } from "./schema-pattern.ts";
 import {
   ALL_TYPES,
   ANYTHING,
+  asDouble,
   LIMITS,
   newNode,
   NOTHING,
@@ -72,7 +74,7 @@ export function invalidJson(reason: string): SchemaProblem {
 function parseJson(text: string): RawSchema {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(text);
+    parsed = hasLongNumber(text) ? parseWithNumbers(text, exactDigits) : JSON.parse(text);
   } catch (thrown) {
     throw invalidJson(
       /^\s*\/[/*]/.test(text)
@@ -82,6 +84,11 @@ function parseJson(text: string): RawSchema {
   }
   if (isSchema(parsed)) return parsed;
   throw invalidJson("it is not an object");
+}
+
+/** Only a number that a double would change keeps its text, so that `1.0` and `1` are the same constant. */
+function exactDigits(digits: string): string {
+  return hasLongNumber(digits) ? digits : String(Number(digits));
 }
 
 /** A schema that names draft 7 or an older one does not mean these. */
@@ -303,7 +310,7 @@ class Parser {
   }
 
   #get<T>(source: JsonObject, keyword: string, [words, is]: Kind<T>): T | undefined {
-    const value = source[keyword];
+    const value = asDouble(source[keyword]);
     if (value === undefined || (this.#isOldDraft && LATER_KEYWORDS.has(keyword))) return undefined;
     if (is(value)) return value;
     this.#refuse(`"${keyword}" must be ${words}, not ${shortText(value)}`);

@@ -264,3 +264,41 @@ test("multipleOf is judged by the decimal digits that are written", async () => 
     }
   }
 });
+
+/** A double rounds it to 2^53. */
+const ODD = 2n ** 53n + 1n;
+
+test("a default beyond 2^53 is read as the same number in a message is", async () => {
+  const reader = await parseSchema(
+    "JSON",
+    `{"properties":{"id":{"type":"integer","default":${ODD}},"all":{"default":[${ODD}]},"one":{"default":1.0}}}`,
+  );
+  const full = Buffer.from(`{"id":${ODD},"all":[${ODD}],"one":1}`);
+  for (const form of [{}, { plainNumbers: true }, { plainNumbers: true, bigint: false }]) {
+    const reading = { reader, ...form };
+    assert.deepEqual(
+      reader.decode(Buffer.from("{}"), undefined, reading),
+      reader.decode(full, undefined, reading),
+    );
+  }
+});
+
+test("a comparison tells constants beyond 2^53 apart, and such numbers still check values", async () => {
+  const problems = async (reader: string, writer: string): Promise<number> =>
+    (await comparableSchema("JSON", reader, [])).incompatibilities(
+      await comparableSchema("JSON", writer, []),
+    ).length;
+  const constant = `{"const":${ODD}}`;
+  assert.equal(await problems(`{"enum":[${ODD - 1n}]}`, constant), 1);
+  const onlyIf = (id: bigint): string => `{"if":{"const":${id}},"else":{"type":"string"}}`;
+  assert.ok((await problems(onlyIf(ODD - 1n), onlyIf(ODD))) > 0);
+  for (const fitting of [
+    `{"enum":[1,${ODD}]}`,
+    `{"type":"integer","minimum":0,"maximum":${ODD}}`,
+  ]) {
+    assert.equal(await problems(fitting, constant), 0);
+    const schema = await parseSchema("JSON", fitting);
+    assert.equal(String(schema.encode(ODD)), String(ODD));
+    assert.throws(() => schema.encode(2n * ODD), { code: "SCHEMA_MISMATCH" });
+  }
+});

@@ -59,7 +59,7 @@ export function compileValidator(
   checkResolved(document);
   const { root, nodes } = document;
   const keywords = (node: JsonNode): unknown => {
-    const rules = withArrayRulesApart(keywordsOf(node, inner));
+    const rules = withArrayRulesApart(keywordsOf(withRoundedValues(node), inner));
     const { format } = node.source;
     const isChecked = typeof format === "string" && Object.hasOwn(STRING_FORMATS, format);
     return rules !== false && isChecked ? { ...rules, format } : rules;
@@ -89,6 +89,13 @@ export function compileValidator(
   } catch (thrown) {
     throw invalidJson(messageOf(thrown));
   }
+}
+
+/** The library knows only doubles. */
+function withRoundedValues(node: JsonNode): JsonNode {
+  if (node.values === undefined) return node;
+  const texts = [...node.values.keys()];
+  return { ...node, values: new Map(texts.map((text) => [text, JSON.parse(text)])) };
 }
 
 /** Whether a schema has a name such as `toString`, which every object inherits. */

@@ -1,5 +1,6 @@
 import { isObject } from "../../json-text.ts";
 import {
+  asDouble,
   newNode,
   NOTHING,
   typeOfValue,
@@ -24,8 +25,9 @@ export function literalsOf(terms: Terms, term: Term): readonly Term[] | undefine
 }
 
 /** A schema that says all about one value, in the keywords that others are compared with. */
-function literalNode(terms: Terms, value: unknown): JsonNode {
-  const values = valuesByText([value]);
+function literalNode(terms: Terms, exact: unknown): JsonNode {
+  const values = valuesByText([exact]);
+  const value = asDouble(exact);
   for (const text of values.keys()) terms.count(1 + (text.length >> 6));
   const node = newNode({ types: typeOfValue(value), values });
   literals.add(node);
