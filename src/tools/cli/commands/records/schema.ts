@@ -20,7 +20,7 @@ import { ExitCode } from "../../terminal/exit-code.ts";
 import { usageProblem } from "../../terminal/problem.ts";
 import { write, writesToFile } from "../../terminal/terminal.ts";
 import { carryOut, changeShape } from "../change-plan.ts";
-import { registryOptions, subjectArgument, versionOption } from "./schema-options.ts";
+import { brokerRules, registryOptions, subjectArgument, versionOption } from "./schema-options.ts";
 import { shellWord } from "../../../../common/core/shell-word.ts";
 import { deleteSchema, restoreSchema } from "../../../changes/declared/schemas.ts";
 import { checkedName } from "../../../changes/input/name.ts";
@@ -167,7 +167,7 @@ export const schemaDelete = command({
     ...changeOptions,
     ...outputOptions,
     ...connectionOptions,
-    ...shownRegistry,
+    registry: { ...shownRegistry.registry, rules: brokerRules("--permanent") },
   },
   examples: [["moldau schema delete orders-value --dry-run", "show what would be deleted"]],
   changes: true,
