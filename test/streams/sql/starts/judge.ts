@@ -150,15 +150,19 @@ function duplicatesLookup(story: Story): boolean {
     );
 }
 
-/** A new step from history commits apart from the other branches of its source, so `onError` cannot undo a record in all of them. */
+/**
+ * A new step from history commits apart from the other branches of its source, so `onError` cannot undo a record in all of them.
+ * That includes a table that it only looks up, because it gets a copy of its own.
+ */
 function splitSources(story: Story, { choice }: Observations): string[] {
   const { scenario, oldOutputs } = story;
   if (scenario.deployment.skipsFailures !== true || choice !== "history") return [];
   const outputs = [...new Set([...oldOutputs, ...scenario.outputs])];
   return newSteps(story)
     .filter((step) => !isStateless(step))
-    .flatMap(sourcesOf)
-    .filter((source) => outputs.filter((output) => sourcesOf(output).includes(source)).length > 1)
+    .flatMap(lineage)
+    .filter((step) => step.operation === undefined)
+    .filter((source) => outputs.filter((output) => lineage(output).includes(source)).length > 1)
     .map(({ name }) => name);
 }
 
