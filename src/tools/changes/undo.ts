@@ -13,8 +13,11 @@ import { orUnknown } from "../../libraries/client/calls/topic-retention.ts";
 import { BRIEFLY } from "./risks/optional-reads.ts";
 import { bucketReports, runningRestores } from "../admin/topic-restore.ts";
 
-/** A bucket that hangs must not keep an operator from deleting a topic that fills the disks. */
-const WAIT_MS_MAX = 20_000;
+/**
+ * A bucket that hangs must not keep an operator from deleting a topic that fills the disks. But after a crash, a broker
+ * writes nothing to the bucket for up to 30 seconds.
+ */
+const WAIT_MS_MAX = 40_000;
 
 /** A topic that loses records, or a group that loses offsets. Without `topics`, it loses all. */
 export type UndoSubject =

@@ -112,6 +112,16 @@ test("without a point, a command needs --allow-no-undo, and then advises no undo
     assert.doesNotMatch(printed, /you can bring/);
   }));
 
+test("a change right after a crash waits until the broker may write to the bucket again", () =>
+  withApplication(async (app, operator, tiered) => {
+    await app.send(2);
+    await operator.ok("backup now");
+    tiered.cluster.kill(tiered.node());
+    await tiered.start();
+    await app.undo(await operator.ok("topic delete jobs -y"));
+    assert.equal((await operator.values("jobs")).length, 2);
+  }));
+
 test("a change of settings makes a point first if it can delete records", () =>
   withApplication(async (_, operator) => {
     for (const line of [
