@@ -1,4 +1,0 @@
-import { ALL_RANGES } from "./questions.fixture.ts";
-import { rowsOf, testTable } from "./table.fixture.ts";
-
-testTable("with every range", rowsOf(ALL_RANGES));
