@@ -15,7 +15,7 @@ import { refusal, startFromLine } from "../manifest/refusal.ts";
 import { outlineOf } from "../rebuild/rebuilt-plan.ts";
 import { isUnusedCopy } from "../rebuild/unused-copies.ts";
 import { followRenames } from "../rebuild/version-changes.ts";
-import { allInputsOf, reachable, type Step } from "../topology/graph.ts";
+import { allInputsOf, reachable, recordInputsOf, type Step } from "../topology/graph.ts";
 import type { Plan } from "../topology/plan.ts";
 import { decideNewState, isRewound, ownChoice, type StateFacts } from "./decide-new-state.ts";
 
@@ -79,7 +79,7 @@ export function decideHistory(plan: Plan, facts: HistoryFacts): History | undefi
   return { generation: scope.id, manifest, offsets };
 }
 
-/** The added steps with this choice that would otherwise miss records, or the earlier rows of a table that they look up. */
+/** The added steps with this choice that would otherwise miss records, or the earlier rows of a table that is looked up before or after them. */
 function findChosen(plan: Plan, facts: HistoryFacts): Step[] {
   const { previous, places, hasInstances } = facts;
   const read = [
@@ -88,12 +88,22 @@ function findChosen(plan: Plan, facts: HistoryFacts): Step[] {
     ...(hasInstances ? previous.inputs : []),
   ].map(({ topic }) => topic);
   const needsRewind = (step: Step): boolean =>
-    [...reachable([step], allInputsOf)].some(({ declared }) => read.includes(declared?.name ?? ""));
+    [...reachable([step, ...tablesAfter(plan, step)], allInputsOf)].some(({ declared }) =>
+      read.includes(declared?.name ?? ""),
+    );
   return decideNewState(plan, facts)
     .filter(
       ({ step, from }) => from === "history" && !isRewound(step, previous) && needsRewind(step),
     )
     .map(({ step }) => step);
+}
+
+/** The tables in which the results of a step are looked up. */
+function tablesAfter({ steps }: Plan, step: Step): Step[] {
+  const downstream = reachable([step], (input) =>
+    steps.filter((next) => recordInputsOf(next).includes(input)),
+  );
+  return [...downstream].flatMap(({ kind, inputs }) => (kind === "lookup" ? inputs.slice(1) : []));
 }
 
 /** Whether the records of a step reach nothing but the chosen steps, so that their choice decides no other branch. */
