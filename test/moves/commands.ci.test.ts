@@ -346,6 +346,18 @@ story(
 );
 
 story(
+  "a node that is only a controller gets its vote back with a new disk, without its address",
+  async ({ site }) => {
+    await site.startNew("controller");
+    await run(site, "node add 4@node-4:9093 --yes");
+    site.erase(4);
+    await site.start(4);
+    assert.match((await run(site, "node replace 4 --yes")).text, /Node 4 is a voter/);
+  },
+  { isDynamic: true },
+);
+
+story(
   "a removal warns about the writes to a topic that has changed since its first plan",
   async ({ site, model }) => {
     await model.create("late", { records: [1], replicas: [[3]] });

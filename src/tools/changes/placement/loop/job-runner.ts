@@ -58,7 +58,7 @@ type End = JobResult["end"];
  */
 export class JobRunner {
   readonly #cluster: Cluster;
-  readonly #job: Job;
+  #job: Job;
   readonly #options: JobOptions;
   readonly #observer: Observer;
   readonly #throttles: MoveThrottles;
@@ -165,6 +165,7 @@ export class JobRunner {
     // Planning again would restart the moves that the operator has cancelled.
     if (hasFailures) return this.#finish(observed, "failed");
     const plan = decideJob(observed, withoutDeletedTopics(observed, this.#job));
+    this.#job = withEndpoints(this.#job, plan);
     const first = plan.first.find(
       ({ kind, id }) => kind !== "cordon" || !this.#uncordonable.has(id),
     );
@@ -288,6 +289,13 @@ export class JobRunner {
       this.#options.onNote?.("A throttle may be left; see moldau cluster moves.");
     }
   }
+}
+
+/** The address of a node that is only a controller is removed with the vote of its lost disk. */
+function withEndpoints(job: Job, { first }: JobPlan): Job {
+  const [voter] = first.flatMap((step) => (step.kind === "add-voter" ? step.voter : []));
+  if (job.kind !== "nodes" || job.joining === undefined || voter === undefined) return job;
+  return { ...job, joining: { ...job.joining, knownEndpoints: voter.endpoints } };
 }
 
 /** A topic that is deleted during a job must not hold up the others. */

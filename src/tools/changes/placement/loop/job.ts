@@ -8,6 +8,8 @@ export interface JoiningNode {
   readonly id: number;
   /** The address of its listener for controllers. A node that is also a broker reports it itself. */
   readonly address?: { readonly host: string; readonly port: number };
+  /** The endpoints that an earlier plan of this job has found. */
+  readonly knownEndpoints?: QuorumReplica["endpoints"];
 }
 
 /** A goal for replicas, or a change of nodes in all their roles. A node that leaves and joins has a new disk. */

@@ -72,7 +72,7 @@ export function joinSteps(
   node: JoiningNode,
   broker: BrokerState | undefined,
 ): NodeStep[] {
-  const { id, address } = node;
+  const { id, address, knownEndpoints = [] } = node;
   if (!isFetching(quorum, id) || broker?.isAnswering === false) {
     throw notReady(
       `node ${id} is not in service`,
@@ -93,7 +93,8 @@ export function joinSteps(
   }
   requireDynamic(quorum);
   const name = quorum.voters[0]?.endpoints[0]?.name ?? "CONTROLLER";
-  const reported = broker === undefined ? (voter?.endpoints ?? []) : endpointsOf(broker);
+  const reported =
+    broker === undefined ? (voter?.endpoints ?? knownEndpoints) : endpointsOf(broker);
   const endpoints = address === undefined ? reported : [{ name, ...address }];
   if (endpoints.length === 0) {
     throw notReady(
