@@ -62,6 +62,24 @@ test("a requested point waits for another coordinator, but not for a bucket that
     await assert.rejects(scene.maker.makeComplete({ signal }), { code: "BUCKET_DENIED" });
   }));
 
+test("a requested point finds the gap between the frequent points of another coordinator", () =>
+  CoordinatorScene.run(async (scene) => {
+    const { clock } = scene.context;
+    scene.answer = () => ({ status: StepStatus.BUSY });
+    const making = scene.maker.makeComplete(scene.bucket);
+    // The fourth attempt begins after 1.4 s, and its pause is two whole periods.
+    await sleep(clock, 2200);
+    scene.answer = () => undefined;
+    for (let period = 0; period < 3; period++) {
+      scene.isBusy = true;
+      await sleep(clock, 500);
+      scene.isBusy = false;
+      await sleep(clock, 500);
+    }
+    assert.equal(scene.maker.newest?.point.sequence, 1);
+    await making;
+  }));
+
 test("a requested point is given up after seven attempts", () =>
   CoordinatorScene.run(async (scene) => {
     scene.answer = (id) => (id === 1 ? { status: StepStatus.FAILED, failure: "disk" } : undefined);

@@ -26,6 +26,8 @@ import { RollbackGuard } from "./rollback-guard.ts";
 
 /** The backoff between attempts at a point that a client waits for. */
 const RETRY_PAUSES_MS = [100, 300, 1000, 2000, 4000, 8000];
+/** With a longer pause, each check could meet the next scheduled point. */
+const BUSY_CHECK_MS = 100;
 const POINTS_PER_MARK_REMOVAL = 24;
 
 /** The result of comparing the points in the bucket with those that the cluster has made. */
@@ -181,8 +183,8 @@ export class PointMaker {
           throw new BackupInterruptedError(
             `no complete recovery point can be made: ${error.message}`,
           );
-        do await sleepInTask(clock, pauseMs, options.signal);
-        while (this.#options.isBusy());
+        await sleepInTask(clock, pauseMs, options.signal);
+        while (this.#options.isBusy()) await sleepInTask(clock, BUSY_CHECK_MS, options.signal);
       }
     }
   }
