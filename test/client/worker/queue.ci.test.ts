@@ -145,6 +145,24 @@ test("a job that cannot be moved keeps running, and is not lost", async () => {
   assert.deepEqual([successes, await queue.scene.broker.topic("jobs-dead").records()], [1, []]);
 });
 
+test("a job that a stop cannot move stays in its queue, as the log says", async () => {
+  await using queue = await openQueue(1);
+  const { scene } = queue;
+  const config = { "retention.ms": -1, "max.message.bytes": 150 };
+  await queue.kafka.admin.createTopic({ name: "jobs-dead", config });
+  const warnings: string[] = [];
+  const warn = (message: string): void => void warnings.push(message);
+  const kafka = await scene.connect({ logger: { ...silentLogger, warn } });
+  const first = kafka.worker(jobs, QUEUE, () => Promise.reject(new RetryLater("down")));
+  await scene.until("the job fails", () => first.status().oldestFailure !== undefined);
+  await first.stop();
+  assert.match(warnings.join("\n"), /cannot be moved .*, so it stays in its queue/);
+  let successes = 0;
+  await using _ = queue.kafka.worker(jobs, QUEUE, () => successes++);
+  await scene.untilDone(queue.kafka, "jobs");
+  assert.equal(successes, 1);
+});
+
 test("stops during an outage make no job a letter", async () => {
   await using queue = await openQueue(5);
   for (const _ of numbers(8)) {

@@ -76,7 +76,7 @@ export class FailedJobs {
       },
       (thrown: unknown) => {
         if (job.isAcknowledged) return;
-        const message = "a job cannot be moved to the dead letter topic, so it runs here again";
+        const message = "a job cannot be moved to the dead letter topic, so it stays in its queue";
         cluster.logger.warn(message, { ...fields, reason: messageOf(thrown) });
         buffer.putBack(chunk, job, { isUnmovable: true });
         this.#core.wakeLoop();
