@@ -28,7 +28,7 @@ class Service implements AsyncDisposable {
   group = "billing";
   trouble: (offset: number) => unknown = () => undefined;
   readonly #kafka: Kafka;
-  readonly #options: ServiceOptions;
+  #options: ServiceOptions;
   readonly #processed: number[] = [];
   #stop = (): Promise<void> => Promise.resolve();
 
@@ -63,8 +63,9 @@ class Service implements AsyncDisposable {
     this.#stop = () => worker.stop();
   }
 
-  async restart(): Promise<void> {
+  async restart(changed?: Partial<ServiceOptions>): Promise<void> {
     await this.#stop();
+    this.#options = { ...this.#options, ...changed };
     this.start();
   }
 
@@ -151,6 +152,17 @@ test("a record without a limit succeeds once its cause is fixed", async () => {
   await service.remedy(2, "Fix the cause");
   service.throwsAt([]);
   await service.endsWith(ORDERS, 0);
+});
+
+test("without a dead letter topic, the remedy for a bad record begins with that topic", async () => {
+  await using service = await Service.open(WITHOUT_LIMIT);
+  service.throwsAt([2], new Unprocessable("declined"));
+  service.start();
+  await service.remedy(2, "set the option deadLetter");
+  const { stderr } = await service.moldau.run(["group", "failures", service.group], ON_TERMINAL);
+  assert.match(stderr, /deadLetter: false has none, and retries even an Unprocessable record/);
+  await service.restart({ deadLetter: "dead" });
+  await service.endsWith([0, 1, 3, 4, 5], 1);
 });
 
 for (const [attempts, blocked] of [

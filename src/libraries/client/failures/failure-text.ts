@@ -78,8 +78,8 @@ export function remedyFor(
       return `The handler has asked to wait, so restore the service that it needs. The group then continues by itself.${skip}`;
     case "retried":
       return (
-        "Fix the cause, and the next attempt succeeds. If the record is bad, let the handler throw Unprocessable, " +
-        `which makes a dead letter if the group has a deadLetter topic.${skip}`
+        "Fix the cause, and the next attempt succeeds. To make a bad record a dead letter, " +
+        `set the option deadLetter if the program has no dead letter topic, and let the handler throw Unprocessable.${skip}`
       );
   }
 }

@@ -262,7 +262,7 @@ function warningsOf({ causes, unlisted, unrecognized }: DeadLetterList): string[
 /** The next step, or why the list is empty. */
 function advice({ topics, causes }: DeadLetterList, group?: string, topic?: string): string {
   if (topics.length === 0)
-    return "The group names no dead letter topic. For a stream program, another client or a share group that does not read its letters, give it with --topic.";
+    return "The group names no dead letter topic. A worker with deadLetter: false has none, and retries even an Unprocessable record.\nIf a stream program, another client or a share group writes letters that it does not read, give their topic with --topic.";
   if (causes.length === 0) return "There are no dead letters.";
   if (causes.every(({ dead }) => dead === 0))
     return "Queued letters run while a member of the group reads the dead letter topic.";
