@@ -36,7 +36,11 @@ import { groupType, type GroupType } from "./names/group-types.ts";
 import type { Outcome } from "./outcome.ts";
 import { byCoordinator } from "./requests/routes.ts";
 import { resultOf, type Answer } from "./requests/settle.ts";
-import { streamsGroupOf, type StreamsGroupDescription } from "./streams-groups.ts";
+import {
+  streamsGroupOf,
+  tasksBySubtopology,
+  type StreamsGroupDescription,
+} from "./streams-groups.ts";
 
 const classicCall = apiCall(describeGroupsRequest, describeGroupsResponse);
 const consumerCall = apiCall(consumerGroupDescribeRequest, consumerGroupDescribeResponse);
@@ -75,6 +79,16 @@ export const groupSelector: Kind<GroupSelector> = anyOf(
 /** The name in a selector. */
 export function groupName(selector: GroupSelector): string {
   return typeof selector === "string" ? selector : selector.group;
+}
+
+/** The topics that the members are known to read. During a rebalance, a classic group does not report them. */
+export function subscribedTopics(group: AnyGroupDescription): ReadonlySet<string> {
+  if (group.members.length === 0) return new Set();
+  if (group.type === "Streams")
+    return new Set(tasksBySubtopology(group).flatMap(({ sources }) => sources));
+  return new Set(
+    group.members.flatMap((one) => [...one.topics, ...one.assignment.map(({ topic }) => topic)]),
+  );
 }
 
 type Found = AnyGroupDescription | KafkaError;

@@ -8,7 +8,10 @@ import {
 import { rerunGroupOf } from "../../../libraries/client/failures/rerun-group.ts";
 import { pushAll } from "../../../common/core/lists.ts";
 import { difference, type Change } from "../plan.ts";
-import { describeGroups } from "../../../libraries/client/calls/describe-groups.ts";
+import {
+  describeGroups,
+  subscribedTopics,
+} from "../../../libraries/client/calls/describe-groups.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { singleChange, type SingleChange } from "../single-change.ts";
@@ -104,9 +107,7 @@ export async function checkReaders(
   // During a rebalance, a classic group does not report its subscriptions.
   if (found?.state !== "Stable" || (found.type !== "Classic" && found.type !== "Consumer"))
     return { isEmpty, warnings: [] };
-  const read = new Set(
-    found.members.flatMap((one) => [...one.topics, ...one.assignment.map(({ topic }) => topic)]),
-  );
+  const read = subscribedTopics(found);
   const warnings = [...new Set(topics)]
     .filter((topic) => !read.has(topic))
     .map(

@@ -1,3 +1,4 @@
+import { subscribedTopics } from "../../../libraries/client/calls/describe-groups.ts";
 import { deleteGroupOffsets } from "../../../libraries/client/calls/group-offsets.ts";
 import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
 import { deleteShareGroupOffsets } from "../../../libraries/client/calls/share-offsets.ts";
@@ -5,7 +6,12 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { topicPartitionName, type TopicPartition } from "../../../common/core/topic-partition.ts";
 import { difference, type Change, type Losses, type Plan } from "../plan.ts";
-import { deletionLosses, programNames, returningOffsetsWarning } from "./offset-warnings.ts";
+import {
+  deletionLosses,
+  memberWarnings,
+  programNames,
+  returningOffsetsWarning,
+} from "./offset-warnings.ts";
 import type { FoundGroup, GroupPosition } from "./read-groups.ts";
 import { readLogs } from "./record-tally.ts";
 
@@ -23,6 +29,7 @@ export async function planOffsetDeletion(
 ): Promise<Plan<OffsetDeletion>> {
   const { name } = group;
   const present = new PartitionIndex(group.positions);
+  const topics = partitions.map(({ topic }) => topic);
   const deleted = partitions.flatMap(({ topic, partition }) => present.get(topic, partition) ?? []);
   return {
     changes: partitions.map(({ topic, partition }) => ({
@@ -33,7 +40,7 @@ export async function planOffsetDeletion(
       topic,
       partition,
     })),
-    ...(await assessDeletion(cluster, group, deleted)),
+    ...(await assessDeletion(cluster, group, deleted, topics)),
     subjectsOf: ({ topic }) => [{ kind: "group", name, topics: [topic] }],
     question: `Delete ${countText(partitions.length, "committed offset")} of ${name}?`,
     empty: `${name} has no committed offsets there.`,
@@ -54,7 +61,7 @@ export async function planShareOffsetDeletion(
       const differences = [difference("topic", topic, null)];
       return { kind: "offset", name: `${name} ${topic}`, action: "delete", differences, topic };
     }),
-    ...(await assessDeletion(cluster, group, deleted)),
+    ...(await assessDeletion(cluster, group, deleted, topics)),
     subjectsOf: ({ topic }) => [{ kind: "group", name, topics: [topic] }],
     question: `Delete the offsets of ${countText(topics.length, "topic")} in ${name}?`,
     empty: `${name} has no offsets there.`,
@@ -71,8 +78,22 @@ async function assessDeletion(
   cluster: Cluster,
   group: FoundGroup,
   deleted: readonly GroupPosition[],
+  changed: readonly string[],
 ): Promise<Losses> {
-  if (deleted.length > 0 && (await programNames(cluster)).has(group.name))
-    return { warnings: [returningOffsetsWarning(group.name)] };
-  return deletionLosses(group, deleted, await readLogs(cluster, deleted));
+  const { warnings = [], ...losses }: Losses =
+    deleted.length > 0 && (await programNames(cluster)).has(group.name)
+      ? { warnings: [returningOffsetsWarning(group.name)] }
+      : deletionLosses(group, deleted, await readLogs(cluster, deleted));
+  return { ...losses, warnings: [...warnings, ...refusalWarnings(group, new Set(changed))] };
+}
+
+/** Brokers refuse to delete the offsets of topics that a member reads. In other types of groups, any member blocks all topics. */
+function refusalWarnings(group: FoundGroup, topics: ReadonlySet<string>): string[] {
+  const { description } = group;
+  if (description === undefined) return [];
+  const isByTopic = ["consumer", "streams"].includes(description.protocolType);
+  const refused = [...(isByTopic ? topics.intersection(subscribedTopics(description)) : topics)];
+  if (refused.length === 0) return [];
+  if (refused.length === topics.size) return memberWarnings(group);
+  return memberWarnings(group, `the deletion for ${refused.join(", ")}`);
 }

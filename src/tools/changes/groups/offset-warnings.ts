@@ -3,6 +3,7 @@ import type { ReadPartition } from "../../admin/counting/count-logs.ts";
 import { UNCOUNTED } from "../../../common/core/counts/record-counts.ts";
 import { listTopics } from "../../../libraries/client/calls/describe-topics.ts";
 import { PartitionIndex } from "../../../libraries/client/calls/requests/partition-index.ts";
+import { groupOfProgram } from "../../../libraries/client/admin/stream-programs/describe-program.ts";
 import { possiblePrograms } from "../../../libraries/client/admin/stream-programs/program-names.ts";
 import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
@@ -84,12 +85,21 @@ export function deletionLosses(
   return { warnings, losingTopics: [...skipped.topics] };
 }
 
-export function memberWarnings({ name, description }: FoundGroup): string[] {
+export function memberWarnings(
+  { name, description }: Pick<FoundGroup, "name" | "description">,
+  refused = "this change",
+): string[] {
   const members = description?.members.length ?? 0;
   if (members === 0) return [];
   return [
-    `The group ${name} has ${countText(members, "member")}, so this change is refused until you stop its consumers.`,
+    `The group ${name} has ${countText(members, "member")}, so ${refused} is refused until you stop its consumers.`,
   ];
+}
+
+/** A program is only reset or deleted while none of its instances runs. */
+export async function instanceWarnings(cluster: Cluster, name: string): Promise<string[]> {
+  const description = await orUnknown(groupOfProgram(cluster, name, BRIEFLY));
+  return memberWarnings({ name, description });
 }
 
 /** The names of the programs of `moldau/streams`, as far as the topics show them. */

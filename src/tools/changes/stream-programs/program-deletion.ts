@@ -3,6 +3,7 @@ import type { Cluster } from "../../../libraries/client/cluster/cluster.ts";
 import { countText } from "../../../common/core/quantity-text.ts";
 import { planGroupDeletion, type GroupDeletionPlan } from "../groups/group-deletion.ts";
 import { lostState, topicDeletions } from "../groups/internal-topics.ts";
+import { instanceWarnings } from "../groups/offset-warnings.ts";
 import type { GroupChange } from "../groups/read-groups.ts";
 import { processed, readLogs, RecordTally } from "../groups/record-tally.ts";
 import { applyPlan, openChanges, ownSubject, type Outcome } from "../plan.ts";
@@ -33,7 +34,8 @@ export async function planProgramDeletion(
   const names = openChanges({ changes: groups }).map(({ name }) => name);
   const states = new Map(programs.map(({ name, internalTopics }) => [name, internalTopics]));
   const restarts = await Promise.all(programs.map((program) => restartWarnings(cluster, program)));
-  const warnings = [...(ofGroups.warnings ?? []), ...restarts.flat()];
+  const running = await Promise.all(programs.map(({ name }) => instanceWarnings(cluster, name)));
+  const warnings = [...(ofGroups.warnings ?? []), ...restarts.flat(), ...running.flat()];
   return {
     groups: ofGroups.groups,
     changes: [...groups, ...topics],

@@ -20,7 +20,7 @@ import { manifestTopicOf } from "../../../libraries/client/admin/stream-programs
 import { ownSubject, type Plan } from "../plan.ts";
 import { offsetChange } from "../groups/offset-reset.ts";
 import { lostState, topicDeletions } from "../groups/internal-topics.ts";
-import { movedRanges, moveWarnings } from "../groups/offset-warnings.ts";
+import { instanceWarnings, movedRanges, moveWarnings } from "../groups/offset-warnings.ts";
 import { readLogs } from "../groups/record-tally.ts";
 
 export interface ProgramReset {
@@ -73,6 +73,7 @@ export async function planProgramReset(
         action: "reset",
         differences: [],
         loss: [...(part?.warnings ?? []), ...states.losses],
+        warnings: await instanceWarnings(cluster, name),
         note: states.note,
       },
     ],
