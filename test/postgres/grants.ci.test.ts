@@ -72,3 +72,10 @@ test("the command of an outbox worker's refusal also serves its relay, its dead 
   );
   await assertExactGrant(broker, root, since);
 });
+
+test("the command of a renamed worker's refusal lets it see its former group", async () => {
+  await using all = await open();
+  await all.root.admin.createTopic({ name: "carts" });
+  const worker = all.outbox.worker("carts", { group: "billing", idsOf: "invoices" }, () => {});
+  assert.match(await remedyOf(worker.done), /invoices/);
+});

@@ -291,6 +291,9 @@ test("the stored row plain makes a worker store its ids as isNew does", async ()
   const { outbox } = instance;
   const isNew = await outbox.transaction(({ tx }) => outbox.isNew(tx, "charge", "open"));
   assert.deepEqual([await payments(), isNew], [["open"], false]);
+  await produce(instance, "without the option id");
+  await finished(scene, start(instance, { group: "charge" }));
+  assert.deepEqual(await payments(), ["open", "without the option id"]);
 });
 
 test("groups of other topics do not hold a new group, and a rebuild under the same name says why it skips", async () => {

@@ -1,7 +1,9 @@
 /** How the transaction of a worker commits, and what the worker remembers of one that has failed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { PGlite } from "@electric-sql/pglite";
 import { sleep } from "../../src/common/platform/waiting.ts";
+import type { OutboxOptions } from "../../src/libraries/postgres/index.ts";
 import { database, openDatabase, orders } from "./outbox-scene.fixture.ts";
 import {
   finished,
@@ -108,3 +110,67 @@ for (const [step, waitMs, calledIn] of [
     assert.deepEqual([calls, await payments(), await lettersOf(scene)], [[calledIn], ["a"], []]);
   });
 }
+
+test("a worker without a timeout gives the database the longest limits that it accepts", async () => {
+  await using scene = await openScene();
+  const instance = await startInstance(scene);
+  await produce(instance, "a");
+  const limit = "INSERT INTO payments SELECT setting FROM pg_settings WHERE name = 'lock_timeout'";
+  const options = { ...ONCE, timeoutMs: Infinity };
+  await finished(
+    scene,
+    instance.outbox.worker(orders, options, (_, { tx }) => tx.query(limit)),
+  );
+  assert.deepEqual(await payments(), ["2147483647"]);
+});
+
+test("a worker warns once if it skips ten records before its first new one", async () => {
+  await using scene = await openScene();
+  const { kafka, outbox } = await startInstance(scene);
+  const warningsAfter = async (values: string): Promise<number> => {
+    const records = Array.from(values, (value) => ({ key: "k", value }));
+    await kafka.producer().sendAll(orders, records);
+    const options = { ...ONCE, batch: { max: 5 }, id: ({ value }: { value: string }) => value };
+    await finished(
+      scene,
+      outbox.worker(orders, options, () => undefined),
+    );
+    return scene.warnings.splice(0).filter((line) => line.startsWith("a worker skips")).length;
+  };
+  assert.equal(await warningsAfter("a".repeat(15)), 0);
+  assert.equal(await warningsAfter("a".repeat(9)), 0);
+  assert.equal(await warningsAfter("a".repeat(10)), 1);
+  assert.equal(await warningsAfter("a".repeat(20)), 1);
+});
+
+test("a mistake with the outbox ends the worker, although the function wraps its error", async () => {
+  await using scene = await openScene();
+  const instance = await startInstance(scene);
+  await produce(instance, "a");
+  const cause: unknown = await instance.outbox
+    .send(database as never, "paid", { value: "a" })
+    .catch((thrown: unknown) => thrown);
+  const worker = instance.outbox.worker(orders, ONCE, () => {
+    throw new Error("the payment has failed", { cause });
+  });
+  await assert.rejects(finished(scene, worker), /the payment has failed/);
+  assert.deepEqual(await lettersOf(scene), []);
+});
+
+test("a worker no longer looks for the locks of a transaction that its driver has repeated", async () => {
+  await using scene = await openScene();
+  let looks = 0;
+  const faults: Faults = { query: (text) => text.includes("pg_blocking_pids($1") && looks++ };
+  const transaction: OutboxOptions<PGlite>["transaction"] = (work) =>
+    database.transaction(work).catch(() => database.transaction(work));
+  const instance = await startInstance(scene, faults, { transaction });
+  await produce(instance, "a");
+  let calls = 0;
+  const worker = instance.outbox.worker(orders, ONCE, ({ value }, { tx }) =>
+    ++calls === 1 ? tx.query("DO 'BEGIN RAISE serialization_failure; END'") : pay(tx, value),
+  );
+  await finished(scene, worker);
+  looks = 0;
+  await sleep(scene.kit.clock, 3_000);
+  assert.deepEqual([await payments(), looks], [["a"], 0]);
+});

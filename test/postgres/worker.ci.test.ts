@@ -250,6 +250,7 @@ describe("failures", () => {
     });
     await assert.rejects(billing, /after the transaction's function had ended/);
     assert.ok((await payments()).includes("returns"));
+    scene.assertWarned(/^a worker stops after a late call.*"offset":1/m);
     assert.deepEqual(await scene.delivered("paid"), []);
   });
 

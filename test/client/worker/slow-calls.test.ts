@@ -191,6 +191,8 @@ for (const [keys, passedAfterS] of [
     await using shop = await openShop(keys);
     const options = { group, order: "key", maxAtWork: 4, until: "end" } as const;
     const beganMs: number[] = [];
+    // At the start of the clock, the age of a record would equal the time.
+    await shop.scene.pause(10_000);
     await shop.kafka.worker(orders, options, async ({ offset }) => {
       beganMs[offset] = shop.nowMs();
       if (offset === 0) await shop.scene.pause(9_000);

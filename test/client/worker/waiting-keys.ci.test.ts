@@ -14,7 +14,7 @@ import { batchOf, ConsumerRecord } from "../../../src/libraries/client/reading/c
 import { runWith } from "../documented-program.fixture.ts";
 import { numbers } from "../kit-scene.fixture.ts";
 import { runCommand } from "./command.fixture.ts";
-import { group, openShop, orders, refunds } from "./shop.fixture.ts";
+import { dead, group, openShop, orders, refunds } from "./shop.fixture.ts";
 
 type Shop = Awaited<ReturnType<typeof openShop>>;
 
@@ -328,6 +328,24 @@ test("reruns of other keys pass those of a failing key", async () => {
   await using _second = start();
   await shop.scene.pause(6_000);
   assert.deepEqual(done, [...ODD, ...EVEN]);
+});
+
+test("waiting reruns that were deleted from the dead letter topic do not end the worker", async () => {
+  await using shop = await openShop("xxxx");
+  const { admin } = shop.kafka;
+  await shop.kafka.worker(orders, { group, until: "end" }, () =>
+    Promise.reject(new Unprocessable()),
+  ).done;
+  await admin.rerunDeadLetters(group, { all: true });
+  const { down, done, start } = openService(shop);
+  await using worker = start();
+  await shop.scene.pause(6_000);
+  // The four letters come first, so only the last request remains.
+  await admin.deleteRecords([{ topic: dead.name, partition: 0, before: 7 }]);
+  down.clear();
+  await shop.scene.pause(6_000);
+  assert.deepEqual([done, worker.status().alive], [[0, 3], true]);
+  assert.partialDeepStrictEqual(shop.warned(/offset is not in the log/), [{ goesOnAt: 7 }]);
 });
 
 test("keys that catch up take turns, and leave slots to the others", async () => {

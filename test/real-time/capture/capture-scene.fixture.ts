@@ -69,8 +69,9 @@ export class CaptureScene implements AsyncDisposable {
     return scene;
   }
 
-  async session(): Promise<pg.Client> {
-    const client = new pg.Client(this.url).on("error", () => undefined);
+  async session(options: { readonly replication?: "database" } = {}): Promise<pg.Client> {
+    const client = new pg.Client({ ...options, connectionString: this.url });
+    client.on("error", () => undefined);
     await client.connect();
     return this.#cleanup.adopt(client, () => client.end());
   }

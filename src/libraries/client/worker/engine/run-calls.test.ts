@@ -43,6 +43,7 @@ class SetDelivery implements Delivery {
   readonly failed = (): void => void (this.hasWaited = true);
   readonly setAtWork = (): void => undefined;
   readonly end = (): undefined => undefined;
+  readonly stuck = (): void => void this.events.push(`stuck ${this.offset}`);
 
   handOut(count: number): ConsumerRecord[] | Promise<ConsumerRecord[]> {
     const records = this.records.slice(0, count);
@@ -65,6 +66,7 @@ function offsetsOf(given: Given): string {
 class Run {
   readonly running: Running;
   readonly signals = new Map<string, AbortSignal>();
+  keepAlives = 0;
   readonly #scene: ConsumerScene;
   readonly #events: string[] = [];
   readonly #calls = new Map<string, PromiseWithResolvers<unknown>>();
@@ -77,7 +79,7 @@ class Run {
     const ended = Promise.withResolvers<undefined>();
     const source: Source = {
       take: () => deliveries.shift() ?? ended.promise,
-      keepAlive: () => undefined,
+      keepAlive: () => this.keepAlives++,
       end: () => ended.resolve(undefined),
       close: async (isComplete) => void events.push(isComplete ? "close" : "abandon"),
     };
@@ -351,5 +353,122 @@ testConsumer(
     await run.expect("error 1 of 0");
     await run.running.stop(1_000);
     await run.recover(0, "cancelled").expect("close");
+  },
+);
+
+testConsumer(
+  "a record whose codec was unavailable gets another call, and no letter",
+  async (scene) => {
+    const delivery = new SetDelivery(0);
+    delivery.errors.set(0, new RetryLater("the registry is unavailable"));
+    await new Run(scene, [delivery]).expect("call 0");
+  },
+);
+
+/** A delivery whose first record has failed in a former instance. */
+function retried(first: number, ...later: number[]): SetDelivery {
+  const delivery = new SetDelivery(first, ...later);
+  const attemptsOf = (offset: number): number => (offset === first ? 1 : 0);
+  Object.assign(delivery.failures, { isClean: false, attemptsOf });
+  delivery.hasFailed = true;
+  return delivery;
+}
+
+testConsumer("only the call of a retry counts towards the share of retries", async (scene) => {
+  const [ending, recovering] = [new SetDelivery(5), retried(1, 2)];
+  ending.runsAlone = true;
+  ending.ending.abort();
+  const deliveries = [ending, new SetDelivery(0), recovering, retried(3), retried(4)];
+  const run = new Run(scene, deliveries, { concurrency: 2 });
+  await run.expect("call 0", "call 1");
+  await run.finish("0").expect("success 0");
+  await run.finish("1").expect("success 1", "call 2", "call 3");
+  await run.finish("2").expect("success 2");
+  await run.finish("3").expect("success 3", "call 4");
+});
+
+testConsumer("the record after a successful retry is awaited at an end", async (scene) => {
+  const delivery = retried(0, 1);
+  const run = new Run(scene, [delivery]);
+  await run.expect("call 0");
+  await run.finish("0").expect("success 0", "call 1");
+  delivery.ending.abort();
+  await run.finish("1").expect("success 1");
+});
+
+testConsumer("a retry whose wait for its share is ended gets no call", async (scene) => {
+  const ending = retried(1);
+  const run = new Run(scene, [retried(0), ending], { concurrency: 2 });
+  await run.expect("call 0");
+  ending.ending.abort();
+  await run.expect();
+});
+
+testConsumer("a rate limit holds up a retry that was just given a slot", async (scene) => {
+  const deliveries = [0, 1, 2, 3].map((offset) => new SetDelivery(offset));
+  const run = new Run(scene, deliveries, { concurrency: 3 });
+  await run.expect("call 0", "call 1", "call 2");
+  await run.fail("0").expect("error 1 of 0", "call 3");
+  await run.recover(0, "retry").expect();
+  const busy = new RetryLater("busy", { afterMs: 1_000, pauseAll: true });
+  await run
+    .finish("1")
+    .finish("2")
+    .fail("3", busy)
+    .expect("success 1", "success 2", "error 1 of 3");
+  deliveries.push(new SetDelivery(4), new SetDelivery(5));
+  await scene.pass(1_000);
+  await run.expect("call 4", "call 5", "call 0");
+});
+
+testConsumer("the timeout aborts a running call, and none that has returned", async (scene) => {
+  const run = new Run(scene, [new SetDelivery(0), new SetDelivery(1)], { timeoutMs: 1_000 });
+  await run.expect("call 0", "call 1");
+  await run.finish("0").expect("success 0");
+  await scene.pass(1_000);
+  assert.deepEqual([run.signals.get("0")!.aborted, run.signals.get("1")!.aborted], [false, true]);
+});
+
+testConsumer(
+  "a slow call keeps its member alive, several times in each interval",
+  async (scene) => {
+    const run = new Run(scene, [new SetDelivery(0)], { maxPollIntervalMs: 1_000 });
+    await scene.pass(1_100);
+    assert.equal(run.keepAlives, 4);
+  },
+);
+
+/** A delivery whose call will be stuck. `sinceMs` gets the time that its note would have. */
+function hanging(offset: number): SetDelivery & { sinceMs?: number } {
+  const delivery = new SetDelivery(offset);
+  const stuck: PartitionFailures["stuck"] = (_, __, sinceMs) =>
+    void Object.assign(delivery, { sinceMs });
+  Object.assign(delivery.failures, { stuck });
+  return delivery;
+}
+
+testConsumer("a call is stuck five seconds after its timeout, since its start", async (scene) => {
+  await scene.pass(1_000);
+  const beganMs = scene.cluster.platform.clock.nowMs();
+  const delivery = hanging(0);
+  const run = new Run(scene, [delivery], { timeoutMs: 10_000 });
+  await scene.pass(14_900);
+  await run.expect("call 0");
+  await scene.pass(198);
+  await run.expect("stuck 0");
+  assert.deepEqual([delivery.sinceMs, run.running.stuckAgeMs], [beganMs, 15_100]);
+});
+
+testConsumer(
+  "a record that runs alone waits for no stuck call, but for later ones",
+  async (scene) => {
+    const suspect = new SetDelivery(1, 2);
+    suspect.runsAlone = true;
+    const run = new Run(scene, [hanging(0), suspect], { timeoutMs: 1_000 });
+    await scene.pass(2_100);
+    await run.expect("call 0", "stuck 0", "call 1");
+    await run.fail("0").expect("error 1 of 0");
+    await run.recover(0, "retry").expect();
+    await run.finish("1").expect("success 1", "call 0");
   },
 );

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { ErrorCode } from "../../../../common/protocol/error-code.ts";
 import { FIRST, testConsumer, type ConsumerScene } from "../../consumer/consumer-scene.fixture.ts";
+import type { TopicsToRead } from "../../reading/topic-selection.ts";
 import { topic } from "../../topics/topic.ts";
 import { appendKeys, setKeys, type Changes, type HeldWork } from "../group/held-work.fixture.ts";
 import { takeOver, waiting } from "./take-over.fixture.ts";
@@ -10,6 +11,15 @@ import { takeOver, waiting } from "./take-over.fixture.ts";
 function catchUp(scene: ConsumerScene, options: Changes = {}): Promise<HeldWork> {
   setKeys(scene, "aaaaaa");
   return takeOver(scene, { to: 6, keys: [waiting("a", 0, 5_000)] }, options);
+}
+
+/** The topic, with a codec that needs until the call of `decoded` for this value. */
+function slowlyDecoded(value: string): { source: TopicsToRead; decoded: () => void } {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const decode = (bytes: Uint8Array) => (String(bytes) === value ? promise : String(bytes));
+  const encode = (text: string) => Buffer.from(text);
+  const source = topic("t", { value: { name: "text", encode, decode } });
+  return { source, decoded: () => resolve(value) };
 }
 
 testConsumer("a record that the group's reader has not reached runs once", async (scene) => {
@@ -87,17 +97,14 @@ testConsumer(
   "a key that recovers while another one's record is decoded skips nothing",
   async (scene) => {
     setKeys(scene, "ababab");
-    const decoded = Promise.withResolvers<string>();
-    const decode = (bytes: Uint8Array) => (String(bytes) === "4" ? decoded.promise : String(bytes));
-    const encode = (text: string) => Buffer.from(text);
-    const source = topic("t", { value: { name: "text", encode, decode } });
+    const { source, decoded } = slowlyDecoded("4");
     const keys = [waiting("a", 0, 5_000), waiting("b", 1, 5_000)];
     const work = await takeOver(scene, { to: 6, keys }, { source });
     for (const call of [0, 1]) {
       await work.finish(call);
       await scene.pass(100);
     }
-    decoded.resolve("4");
+    decoded();
     await scene.pass(1_000);
     await work.finish(2, 3, 4, 5);
     assert.deepEqual([work.started, await work.commit()], ["012345", 6]);
@@ -113,4 +120,54 @@ testConsumer("the new records of a failing key that is aside stay in the log", a
   await work.finish(0);
   assert.match(String(await work.ended), /offset/);
   assert.equal(work.started, "5");
+});
+
+testConsumer("records that were read again before a truncation get no call", async (scene) => {
+  setKeys(scene, "bbbbba");
+  for (const keys of ["a", "aa"]) appendKeys(scene, 0, keys);
+  const { source, decoded } = slowlyDecoded("6");
+  const note = { to: 9, keys: [waiting("a", 5, 5_000)] };
+  const work = await takeOver(scene, note, { source, onOutOfRange: "latest" });
+  appendKeys(scene, 0, "b");
+  await scene.pass(1_000);
+  await work.finish(1, 0);
+  await scene.pass(100);
+  // Without a new epoch, the second reader keeps the records that it has fetched.
+  const log = scene.model.log("t");
+  log.batches.splice(2);
+  log.endOffset = 7;
+  scene.model.changed();
+  await scene.pass(2_000);
+  appendKeys(scene, 0, "cd");
+  await scene.pass(1_000);
+  decoded();
+  await scene.pass(1_000);
+  await work.finish(2, 3, 4);
+  assert.deepEqual([work.started, await work.commit()], ["59786", 9]);
+});
+
+testConsumer("a stopped worker leaves no connection of its second reader open", async (scene) => {
+  const broker = scene.model.brokers.get(1)!;
+  const before = broker.connections.length;
+  const work = await catchUp(scene);
+  await work.finish(0);
+  await scene.pass(100);
+  await work.worker.stop({ drainMs: 0 });
+  await scene.pass(1_000);
+  assert.deepEqual([work.started, broker.connections.length], ["01", before]);
+});
+
+testConsumer("a key no longer waits after a truncation has removed its records", async (scene) => {
+  appendKeys(scene, 0, "a");
+  const { source } = slowlyDecoded("6");
+  const note = { to: 7, keys: [waiting("a", 6, 5_000)] };
+  const work = await takeOver(scene, note, { source, onOutOfRange: "earliest" });
+  appendKeys(scene, 0, "b");
+  await scene.pass(1_000);
+  await work.finish(0);
+  assert.equal(work.worker.status().waitingKeys, 1);
+  scene.model.log("t").truncateTo(6, 1);
+  scene.model.changed();
+  await scene.pass(3_000);
+  assert.equal(work.worker.status().waitingKeys, 0);
 });

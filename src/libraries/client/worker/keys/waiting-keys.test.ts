@@ -75,3 +75,17 @@ testConsumer("a key that waits for its turn runs after a transient error", async
   }
   assert.deepEqual([scene.logged(/starts again/).length, scene.committed], [1, 6]);
 });
+
+testConsumer(
+  "a key that fails while it catches up leaves its turns to the others",
+  async (scene) => {
+    setKeys(scene, "abbbbb");
+    appendKeys(scene, 0, "cdefgh");
+    const keys = [waiting("a", 0), waiting("b", 1)];
+    const work = await takeOver(scene, { to: 6, keys }, { concurrency: 1 });
+    await work.finish(0);
+    await work.fail(1);
+    await work.finish(2, 3, 4, 5);
+    assert.equal(work.started, "6017283");
+  },
+);
