@@ -24,7 +24,7 @@ export class Turn {
   /** How long the last failed call has taken. */
   lastCallMs = 0;
   /** Whether the last call has timed out, or has failed in an earlier turn or instance. */
-  mayHang = false;
+  mayHang: boolean;
   readonly #context: TurnContext;
   #slot: "none" | "plain" | "retry" = "none";
   #isAlone = false;
@@ -111,7 +111,6 @@ export class Turn {
   halve(count: number): void {
     const after = this.delivery.records.length - count;
     this.#halves ??= [];
-    if (this.#halves.at(-1) !== after) this.#halves.push(after);
     this.#halves.push(after + Math.floor(count / 2));
     this.errors = 0;
   }
