@@ -120,3 +120,17 @@ test("a call that a stop has aborted is not committed, although its member is st
   await finish(shop.kafka);
   assert.deepEqual(await shop.invoiced(), [1, 2]);
 });
+
+test("a function is not called if its transaction has begun only after the timeout", async () => {
+  await using shop = await openShop("a");
+  shop.broker.faults.answer("InitProducerId", "COORDINATOR_NOT_AVAILABLE", { times: Infinity });
+  const calls: unknown[] = [];
+  const options = { ...JOB, timeoutMs: 2_000 };
+  const worker = shop.kafka.worker(orders, options, ({ attempt }, { signal }) => {
+    calls.push([attempt, signal.aborted]);
+  });
+  await shop.until(() => shop.warned(/still waiting for the brokers/).length > 0);
+  shop.broker.faults.heal();
+  await worker.done;
+  assert.deepEqual(calls, [[1, false]]);
+});

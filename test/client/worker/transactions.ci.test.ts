@@ -90,6 +90,16 @@ for (const api of ["InitProducerId", "Produce", "TxnOffsetCommit", "EndTxn"] as 
   });
 }
 
+test("a transaction whose commit only seems to have failed is not repeated", async () => {
+  await using shop = await openShop("ab");
+  shop.broker.faults.answerAfter("EndTxn", "COORDINATOR_NOT_AVAILABLE", { times: Infinity });
+  const worker = copy(shop.kafka);
+  await shop.scene.pause(100_000);
+  shop.broker.faults.heal();
+  await worker.done;
+  assert.deepEqual([await shop.invoiced(), await shop.letters()], [[0, 1], []]);
+});
+
 test("a worker that begins at the end misses nothing after a restart without a record", async () => {
   await using shop = await openShop("a");
   const first = copy(shop.kafka, { from: "latest", until: undefined });
