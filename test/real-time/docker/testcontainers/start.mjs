@@ -1,4 +1,5 @@
 // Starts the image, and runs the command in the arguments with the address of the broker.
+// Later versions of testcontainers than 12.2.0 do not wait for the broker; see docker/README.md.
 import { execFileSync } from "node:child_process";
 import { KafkaContainer } from "@testcontainers/kafka";
 import { Wait } from "testcontainers";
