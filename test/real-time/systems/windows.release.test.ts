@@ -34,7 +34,8 @@ test("a broker works with Node for Windows under Wine", async (t) => {
   const env = {
     ...process.env,
     LANG: "C.UTF-8",
-    TMPDIR: folder,
+    // With this variable, Debian's Wine 10 crashes at its start.
+    TMPDIR: undefined,
     WINEPREFIX: join(folder, "wine"),
     WINEDEBUG: "-all",
     // Wine would offer to download these two, and would add entries to the menus of the desktop.
