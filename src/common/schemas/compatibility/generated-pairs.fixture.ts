@@ -448,8 +448,15 @@ const JSON_VALUES = [
 ];
 
 /** Ajv may accept an empty array despite `contains`, as after `prefixItems`. So it also gets the `minItems` that `contains` implies. */
-function withImpliedLength(_key: string, value: unknown): unknown {
+function withImpliedLength(value: unknown): unknown {
   return isObject(value) && "contains" in value ? { minItems: 1, ...value } : value;
+}
+
+/** Ajv forgets the evaluated `properties` beside a dependent schema that does not apply. In `allOf` it means the same. */
+function withDependentsApart(value: unknown): unknown {
+  if (!isObject(value) || !("dependentSchemas" in value)) return value;
+  const { dependentSchemas, allOf = [], ...rest } = value;
+  return { ...rest, allOf: [{ dependentSchemas }, allOf].flat() };
 }
 
 /** The library judges the schemas as they are written. */
@@ -461,7 +468,9 @@ function checkJson(readerText: string, writerText: string): number {
     code: { optimize: false },
   });
   const [reads, writes] = [readerText, writerText].map((text) =>
-    ajv.compile(JSON.parse(text, withImpliedLength) as object),
+    ajv.compile(
+      JSON.parse(text, (_key, value) => withDependentsApart(withImpliedLength(value))) as object,
+    ),
   );
   const values = JSON_VALUES.filter((value) => writes!(value));
   const unread = values.filter((value) => !reads!(value));

@@ -8,6 +8,11 @@ const text = { type: "string" };
 const draft = (number: string): string => `http://json-schema.org/draft-${number}/schema#`;
 
 test("schemas are taken as tools write them, and check values", async () => {
+  const dependent = {
+    properties: { a: text, b: true },
+    dependentSchemas: { b: { properties: { c: text } } },
+    unevaluatedProperties: false,
+  };
   const rows: readonly (readonly [schema: object, fitting: unknown, unfit: unknown])[] = [
     [{ $schema: "https://json-schema.org/draft-07/schema#", ...text }, "a", 1],
     [{ $schema: "https://example.com/own-dialect", ...text }, "a", 1],
@@ -54,6 +59,8 @@ test("schemas are taken as tools write them, and check values", async () => {
       { "a b": "" },
     ],
     [{ allOf: [{ properties: { a: text } }], unevaluatedProperties: false }, { a: "" }, { b: "" }],
+    [dependent, { a: "" }, { a: "", c: "" }],
+    [dependent, { a: "", b: 1, c: "" }, { b: 1, c: 1 }],
     [{ prefixItems: [true, true, text], uniqueItems: true }, [1, 2], [1, 1]],
     [{ prefixItems: [true, text], contains: text }, ["a"], [1]],
     [{ items: { contains: text } }, [["a"], 1], [["a"], []]],

@@ -59,7 +59,8 @@ export function compileValidator(
   checkResolved(document);
   const { root, nodes } = document;
   const keywords = (node: JsonNode): unknown => {
-    const rules = withArrayRulesApart(keywordsOf(withRoundedValues(node), inner));
+    const all = keywordsOf(withRoundedValues(node), inner);
+    const rules = withDependentsApart(withArrayRulesApart(all));
     const { format } = node.source;
     const isChecked = typeof format === "string" && Object.hasOwn(STRING_FORMATS, format);
     return rules !== false && isChecked ? { ...rules, format } : rules;
@@ -113,4 +114,11 @@ function withArrayRulesApart(rules: JsonObject | false): JsonObject | false {
   const minItems = contains === undefined || minContains === 0 ? 0 : 1;
   const apart = { contains, minContains, maxContains, uniqueItems, minItems };
   return { ...rest, allOf: [apart, allOf].flat() };
+}
+
+/** Beside a dependent schema that does not apply, Ajv 8.21 takes all `properties` for unevaluated. */
+function withDependentsApart(rules: JsonObject | false): JsonObject | false {
+  if (rules === false || !("dependentSchemas" in rules)) return rules;
+  const { dependentSchemas, allOf = [], ...rest } = rules;
+  return { ...rest, allOf: [{ dependentSchemas }, allOf].flat() };
 }
