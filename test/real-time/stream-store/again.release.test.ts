@@ -163,7 +163,9 @@ test("drivers are on the map, and move", async () => {
 
 test("the live views have the sales of the orders in the log", async () => {
   await viewWhen(show, "the sums are even", isEven);
-  const orders = (await ordersOf(show)).map(({ order }) => order);
+  // An order that the log has twice counts once.
+  const byId = new Map((await ordersOf(show)).map(({ order }) => [order.id, order]));
+  const orders = [...byId.values()];
   let views: LiveViews<LiveRows> = {};
   const watch = watchLive<LiveRows>(`${show.address}/api/live`, (changed) => (views = changed));
   const sumOf = (some: typeof orders): number => some.reduce((sum, one) => sum + one.amount, 0);
