@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Scene } from "../runtime/scene.fixture.ts";
-import { perTen, span, Versions } from "./versions.fixture.ts";
+import { perTen, span, Versions, type Addition } from "./versions.fixture.ts";
 
 const SUPERSEDED = { code: "TOPOLOGY_SUPERSEDED" };
 
@@ -53,4 +53,39 @@ test("a start reports a misspelt choice, but not that of a dropped step", async 
   const program = await Versions.create(scene, "app");
   await program.run(perTen(), { startFrom: { nwe: "history", gone: "now" }, dropped: ["gone"] });
   assert.match(JSON.stringify(scene.warnings), /startFrom names \W+nwe\W+ but/);
+});
+
+const tripsWithPayment: Addition = (payments, trips) =>
+  trips().count("new").updates().lookup(payments.toTable("paid"));
+
+test("after a start from history with a new source, a lookup downstream gets the rows of its time", async () => {
+  await using scene = await Scene.open(1);
+  const program = await Versions.create(scene, "app");
+  await program.send("payments", [1, 3, 5], "k");
+  await program.run((payments) =>
+    payments
+      .toTable("paid")
+      .updates()
+      .filter(() => false),
+  );
+  await program.send("trips", [2, 4, 6], "k");
+  await using _running = await scene.start(
+    "app",
+    program.app(tripsWithPayment, { startFrom: { new: "history" } }),
+  );
+  await scene.until("each trip has a result", async () => (await program.read("out")).length >= 3);
+  await program.expect(["1,1", "2,3", "3,5"]);
+});
+
+test("a start from history is refused if rewinding that table would repeat old results", async () => {
+  await using scene = await Scene.open(1);
+  const program = await Versions.create(scene, "app");
+  await program.send("payments", [1, 3, 5], "k");
+  await program.run((payments) => payments.toTable("paid").updates().merge(payments));
+  const merged: Addition = (...inputs) => tripsWithPayment(...inputs).merge(inputs[0]);
+  await assert.rejects(program.run(merged, { startFrom: { new: "history" } }), {
+    code: "TOPOLOGY_CHANGED",
+    message: /the topic "app.out" would get the old results/,
+  });
+  await program.run(merged, { startFrom: { new: "now" } });
 });
