@@ -34,6 +34,9 @@ def read_with_librdkafka(bootstrap: str, topics: list[str], wait_ms: int, buffer
             "max.partition.fetch.bytes": FETCH_BYTES,
             "socket.timeout.ms": TIMEOUT_MS,
             "fetch.wait.max.ms": wait_ms,
+            # When librdkafka removes a dead broker, that broker's thread can clear the new leader of a partition.
+            # An offset reset then waits for the next refresh, which by default comes after five minutes.
+            "topic.metadata.refresh.interval.ms": 10 * wait_ms,
             "socket.receive.buffer.bytes": buffer_bytes,
         }
     )
