@@ -34,7 +34,6 @@ interface Subject {
   readonly bin: string;
   readonly dataDir: string;
   readonly label: string;
-  readonly isBaseline: boolean;
 }
 
 async function withBroker(
@@ -94,7 +93,6 @@ async function measureRound(subject: Subject, rows: Rows, warmUpBytes: number): 
     await read(broker, "second read, from memory");
     await endTrust(segments);
     await read(broker, "first read, from memory");
-    if (subject.isBaseline) return;
     dropFromPageCache(segments);
     const { seconds, cpu } = await costOf(pid, () => scrub(broker.bootstrap, 1));
     note("`cluster scrub`", seconds, cpu);
@@ -120,15 +118,10 @@ export async function measureScrubbing(args: string[]): Promise<void> {
   const warmUpBytes = quick ? WARM_UP_BYTES / 20 : WARM_UP_BYTES;
   for (const { label, records, count } of SHAPES) {
     const dataDir = join(folder, String(records));
-    const subjects: Subject[] = [{ bin: moldauBin(), dataDir, label, isBaseline: false }];
+    const subjects: Subject[] = [{ bin: moldauBin(), dataDir, label }];
     if (baseline !== undefined) {
       const bin = join(baseline, "dist", "cli", "bin.js");
-      subjects.push({
-        bin,
-        dataDir: `${dataDir}-baseline`,
-        label: `${label}, baseline`,
-        isBaseline: true,
-      });
+      subjects.push({ bin, dataDir: `${dataDir}-baseline`, label: `${label}, baseline` });
     }
     const data = { topic, records, "record-bytes": RECORD_BYTES, count: quick ? count / 4 : count };
     for (const one of subjects) await withBroker(one, (broker) => load(broker, "produce", data));
