@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
+import { availableParallelism } from "node:os";
 import { after, describe, test } from "node:test";
 import { FAULTS } from "./faults.fixture.ts";
 import { PARTS } from "./shop.fixture.ts";
 import { logFolderOf, runTrial } from "./trial.fixture.ts";
 
-/** Each fault has a deployment of its own, which mostly waits. */
-const FAULTS_AT_ONCE = 4;
+/** Each fault has a deployment of its own. Deployments that share a slow core delay each other's records. */
+const FAULTS_AT_ONCE = Math.max(2, availableParallelism());
 
 function printTable(rows: readonly (readonly string[])[]): void {
   const table = [["fault", "lasted", ...PARTS], ...rows];
