@@ -46,7 +46,7 @@ test("the changelog has the upgrade step of each example that gives another resu
   );
 });
 
-for (const release of RELEASES_WITH_PROMISED_PROGRAMS) {
+for (const [position, release] of RELEASES_WITH_PROMISED_PROGRAMS.entries()) {
   test(`the documented programs of ${release.commit} give the same results`, async () => {
     const code = await install(release);
     const blocks = blocksOf(code);
@@ -59,7 +59,13 @@ for (const release of RELEASES_WITH_PROMISED_PROGRAMS) {
       "each block needs a row in manual.fixture.ts or fragments.fixture.ts",
     );
     const before = await runAll(blocks, code, (_name, program) => program);
-    const now = await runAll(blocks, await unpack(), upgraded);
+    const since = RELEASES_WITH_PROMISED_PROGRAMS.slice(position).map(({ commit }) => commit);
+    const breaks = BREAKS.filter(({ after }) => since.includes(after));
+    const now = await runAll(blocks, await unpack(), (name, program) =>
+      breaks
+        .filter((one) => one.blocks.test(name))
+        .reduce((text, { upgrade }) => upgrade(text), program),
+    );
     assert.deepEqual(now.programs, before.programs);
     // A command may print new fields.
     assert.equal(now.commands.length, before.commands.length);
@@ -79,13 +85,6 @@ async function unpack(): Promise<string> {
   });
   assert.equal(tar.code, 0, tar.output);
   return folder;
-}
-
-function upgraded(name: string, program: string): string {
-  return BREAKS.filter(({ blocks }) => blocks.test(name)).reduce(
-    (text, { upgrade }) => upgrade(text),
-    program,
-  );
 }
 
 /** Runs the blocks with the libraries, the commands and the node of one version. */

@@ -55,6 +55,14 @@ const invoice = bill;
 broker.platform().clock.setTimer(600_000, () => void billing.close());`;
 const BILLED = `console.log(attempts); await print("billing-dead"); await printOffsets("billing");`;
 
+/** Gives the name `billing` to a worker that the block only awaits. */
+function namingWorker(code: string): string {
+  return code.replace(
+    /^await (kafka\.worker.*)\.done;/m,
+    "const billing = $1;\nawait billing.done;",
+  );
+}
+
 /** Runs a block that is only a call of `kafka.worker`. */
 function asBilling(before: string, results: string): Completion {
   return (code, other) => {
@@ -206,14 +214,24 @@ const billing = kafka.consume(orders, { group: "billing", commit: "manual" });`,
   ),
   share: inShop(WORKER, "console.log(attempts);"),
   jobs: inShop(WORKER, `console.log(attempts); await print("mail-dead");`),
-  retries: inShop(BILLING, BILLED),
+  retries: (code, other) => inShop(BILLING, BILLED)(namingWorker(code), other),
   rerun: (code, other) =>
-    inShop(BILLING + other("retries"), "console.log(causes.map(({ name }) => name));")(code, other),
-  "retried-transaction": inShop(
-    `${BILLING} await write("invoices");
+    inShop(
+      BILLING + namingWorker(other("retries")),
+      "console.log(causes.map(({ name }) => name));",
+    )(code, other),
+  // Without a dead letter topic, a failed order would end the program.
+  "retried-transaction": (code, other) =>
+    inShop(
+      `${BILLING} await write("invoices");
 await kafka.admin.ensure(topic("billing-dead", { partitions: 1, config: { "retention.ms": -1 } }));`,
-    `await print("billing-dead"); await printOffsets("billing"); await print("invoices");`,
-  ),
+      `await print("billing-dead"); await printOffsets("billing"); await print("invoices");`,
+    )(
+      code.includes("deadLetter")
+        ? code
+        : code.replace("order.value", "{ ...order.value, total: 1 }"),
+      other,
+    ),
   shutdown: inShop(
     `const process = new EventEmitter();
 const bill = ({ total }) => total === 2 && process.emit("SIGTERM");`,
@@ -310,6 +328,23 @@ await kafka.producer().sendAll(prices, [10, 12].map((value) => ({ key: "kettle",
       asService(code),
       other,
     ),
+  "worker-webhooks": (code, other) =>
+    inShop(
+      `const { RetryLater } = moldau; const hooks = orders; const urlOf = String; ${GATEWAY}
+broker.platform().clock.setTimer(600_000, () => void sender.close());`,
+      `await sender.done; console.log(statuses); await print("hooks-dead");`,
+    )(`const sender = ${code}`, other),
+  "worker-jobs": inShop(
+    `const { RetryLater, Unprocessable } = moldau;
+const responseCodes = [421, 550];
+const sendMail = async () => { throw { responseCode: responseCodes.shift() }; };
+broker.platform().clock.setTimer(600_000, () => void mailer.close());`,
+    `await mailer.done; console.log(responseCodes); await print("mail-dead");`,
+  ),
+  "capture-test": (code, other) =>
+    `import assert from "node:assert/strict";
+import { testStreams } from "moldau/streams";
+${other("capture-program").replace(/^const kafka[^]*/m, code)}`,
   "outbox-service": (code, other) =>
     inShop(`${SERVICE} ${POOL} {`, `} await printRows("invoices"); await print("invoiced");`)(
       asService(code)

@@ -64,14 +64,17 @@ export const LEFT_OUT: readonly (readonly [names: RegExp, reason: string])[] = [
     /^outbox-(send|socket|own-transaction|with-(?!pglite)\w+)$/,
     "It needs a PostgreSQL server. The block outbox-with-pglite makes the same calls.",
   ],
+  [/^capture-program$/, "It needs a PostgreSQL server. The block capture-test runs its steps."],
   [/^(outbox-(drivers|once|schedule|cancel)|read-model-switch)$/, "It runs with another block."],
   [
-    /^(tutorial-orders|worker-rate-limit|live-(logout|windows)|streams-(today|history-import|paid-query))$/,
+    /^(tutorial-orders|capture-(worker|windows)|worker-rate-limit|live-(logout|windows)|streams-(today|history-import|paid-query))$/,
     "It is a few lines of another program.",
   ],
 ];
 
 export interface Break {
+  /** The last release whose examples need the step. */
+  readonly after: string;
   /** The names of the blocks that give another result today. */
   readonly blocks: RegExp;
   /** The words of the upgrade step in the changelog. */
@@ -83,6 +86,7 @@ export interface Break {
 /** An example may fail only if the changelog has its upgrade step. */
 export const BREAKS: readonly Break[] = [
   {
+    after: "c2466fa54",
     blocks: /^jobs$/,
     step: 'Use a worker with `order: "none"` and the same `group` and `deadLetter`.',
     upgrade: (program) =>
@@ -91,11 +95,13 @@ export const BREAKS: readonly Break[] = [
         .replace(/\}\);\nawait mail\.forEach\((.*), \{ concurrency.*/, "}, $1);\nawait mail.done;"),
   },
   {
+    after: "c2466fa54",
     blocks: /^retention$/,
     step: "Pass `--yes` in scripts.",
     upgrade: (script) => `${script} --yes`,
   },
   {
+    after: "c2466fa54",
     blocks: /^(retries|rerun)$/,
     step: "Use `kafka.worker` with the same `group` and `deadLetter`.",
     upgrade: (program) =>
@@ -107,6 +113,7 @@ export const BREAKS: readonly Break[] = [
         ),
   },
   {
+    after: "c2466fa54",
     blocks: /^retried-transaction$/,
     step: "Use `kafka.worker` with the same `group` and `deadLetter`.",
     upgrade: (program) =>

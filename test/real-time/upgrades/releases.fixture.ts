@@ -33,6 +33,7 @@ export const RELEASES: readonly Release[] = [
   { commit: "b492e8fc", lacks: ["outbox"] },
   { commit: "200187ea", lacks: [] },
   { commit: "c2466fa54", lacks: [] },
+  { commit: "415735032", lacks: [] },
 ];
 
 /** The programs in the manuals of these releases must keep working. The data of all releases must open. */
